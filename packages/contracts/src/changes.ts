@@ -142,6 +142,13 @@ export const change = withOwnLevel(
       },
       { since: Level.undo },
     ),
+    /**
+     * From here on, the vnode refuses a `setTag` that the mnode has not been told of. `number` is that
+     * of this change in the mnode's stream, or 0 if no reading of the tag values follows.
+     */
+    guardTags: variant(29, { number: f64 }, { since: Level.tagHistories }),
+    /** The mnode knows the values that this payload's `setTag` changes assign. */
+    announced: variant(30, {}, { since: Level.tagHistories }),
   }),
 );
 export type Change = TypeOf<typeof change>;

@@ -1,4 +1,5 @@
 export * from './call.ts';
+export * from './announce-tags.ts';
 export * from './changes.ts';
 export * from './failure.ts';
 export type * from './fragment/condition.ts';

@@ -31,3 +31,5 @@ export const CACHE_LEASE_MS = CHANGE_WAIT_MS + 5_000;
 export const READ_LEASE_MS = 500;
 /** The most tag values that the mnode knows of one vgroup. */
 export const MAX_TAG_VALUES = 2 ** 19;
+/** The most values in a response of `vnode.unlistedTags`. */
+export const MAX_UNLISTED_TAGS = 10_000;

@@ -134,10 +134,10 @@ test('the choice outlasts a split, a restart and the undo of drops', async () =>
 });
 
 test('an upgrade learns the values of existing tables', async () => {
-  const { first } = await clusterWith({ level: Level.tagDirectory - 1 });
+  const { first } = await clusterWith({ level: Level.tagHistories - 1 });
   expect(await vgroupsAsked(first, "serial = 's1'")).toBe(3);
   await first.stop();
-  first.change({ maxFeatureLevel: Level.tagDirectory });
+  first.change({ maxFeatureLevel: Level.tagHistories });
   await first.start();
   await untilExact(first);
 });

@@ -93,6 +93,7 @@ import { MNODE_VGID, type MnodeReplication } from './sdb/replication.ts';
 import { Sdb, hasMnodeFiles } from './sdb/sdb.ts';
 import { levelInForce } from './sdb/state.ts';
 import { idsToSkip } from './sdb/skipped-ids.ts';
+import { forgetUnguarded } from './directory/check-tags.ts';
 import { directoryService } from './directory/directory-service.ts';
 import type { Invalidation } from './sdb/invalidations.ts';
 
@@ -622,6 +623,7 @@ class LocalMnode implements Mnode {
     if (response.kind !== 'welcome') return response;
     for (const { vgId, lastChange } of report.vnodes)
       if (lastChange !== undefined) this.#context.sender.noteReport(vgId, lastChange);
+    await forgetUnguarded(this.#context, report.vnodes);
     return response;
   }
 

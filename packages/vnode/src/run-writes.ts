@@ -41,6 +41,13 @@ const ACKNOWLEDGED_WHEN_FINAL: ReadonlySet<Change['kind']> = new Set([
   'copy',
 ]);
 
+/** The changes that senders add by themselves, and only once the cluster has this level. */
+const LEVEL_PROOFS: Partial<Record<Change['kind'], number>> = {
+  once: Level.changeIds,
+  guardTags: Level.tagHistories,
+  announced: Level.tagHistories,
+};
+
 /**
  * Executes the writes in order. Failures are stored in each write's `error` instead of being
  * thrown.
@@ -155,9 +162,7 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
       mustBeFinal = changes.some(({ kind }) => ACKNOWLEDGED_WHEN_FINAL.has(kind));
       const id = changes.at(-1);
       if (id?.kind === 'once' && vnode.meta.senders.hasPassed(id)) changes = makeEmpty(write);
-      // An id proves that the cluster has its level, which this dnode may learn a moment later.
-      const level = Math.max(vnode.featureLevel, id?.kind === 'once' ? Level.changeIds : 0);
-      requireRepresentable(changeList, changes, level);
+      requireRepresentable(changeList, changes, provenLevel(vnode, changes));
       vnode.meta.check(changes);
     } catch (error) {
       write.error = error instanceof CorruptionError ? malformedMessage(error.what) : error;
@@ -168,6 +173,13 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     vnode.appliedVersion = write.version;
     if (mustBeFinal) awaitFinal(vnode, write);
   }
+}
+
+/** The cluster's feature level, of which a sender may know a moment before this dnode does. */
+function provenLevel({ featureLevel }: Vnode, changes: readonly Change[]): number {
+  let level = featureLevel;
+  for (const { kind } of changes) level = Math.max(level, LEVEL_PROOFS[kind] ?? 0);
+  return level;
 }
 
 /**

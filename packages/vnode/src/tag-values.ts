@@ -1,28 +1,78 @@
-import { HashSet, yieldToEventLoop } from '@tdnode/common';
-import { MAX_TAG_VALUES, tagValueHash, valueHashOf, type VnodeTagValues } from '@tdnode/contracts';
-import type { Meta } from './meta/meta.ts';
+/** Reads a vnode's tag values for the mnode (docs/internals/protocols/catalog.md). */
+import { HashSet, SqlType, yieldToEventLoop } from '@tdnode/common';
+import {
+  ANY_VALUE,
+  MAX_TAG_VALUES,
+  MAX_UNLISTED_TAGS,
+  tagValueHash,
+  valueHashOf,
+  type UnlistedTag,
+  type VnodeTagValues,
+} from '@tdnode/contracts';
+import type { Meta, MetaSchema } from './meta/meta.ts';
 import { visitTags } from './meta/tag-codec.ts';
 
 /** The tables that are read between two pauses. */
 const STEP_TABLES = 1024;
 
 /**
- * Serves `vnode.tagValues`. Dropped tables and tags count, since they can come back. A tag that is
- * set meanwhile may have either value; the mnode already knows the new one.
+ * Serves `vnode.tagValues`. Dropped tables and tags count, since they can come back. Of a tag that is
+ * set meanwhile, the guard has the old value, and the mnode already knows the new one.
  */
 export async function readTagValues(meta: Meta, lastSplit: number): Promise<VnodeTagValues> {
-  const { lastChange, tables, marks } = meta;
+  const { lastChange, tables, tagGuard } = meta;
+  const { replaced } = tagGuard;
   const values = new HashSet();
+  await visitTables(meta, lastSplit, ({ uid }, tid) => {
+    visitTags(tables.tags(tid), (colId, value) =>
+      values.add(tagValueHash(uid, colId, valueHashOf(value))),
+    );
+    return values.size <= MAX_TAG_VALUES;
+  });
+  const hasReplaced = replaced !== undefined && replaced === tagGuard.replaced;
+  if (hasReplaced) for (const hash of replaced.hashes.between()) values.add(hash);
+  return {
+    lastChange,
+    hashes: values.size <= MAX_TAG_VALUES ? values.between() : undefined,
+    ...(hasReplaced && { coversFrom: replaced.since }),
+  };
+}
+
+/** Serves `vnode.unlistedTags`. */
+export async function findUnlistedTags(
+  meta: Meta,
+  { lastSplit, hashes }: { readonly lastSplit: number; readonly hashes: Uint32Array },
+): Promise<UnlistedTag[]> {
+  const listed = new HashSet(hashes);
+  const unlisted: UnlistedTag[] = [];
+  await visitTables(meta, lastSplit, ({ uid, schema }, tid) => {
+    visitTags(meta.tables.tags(tid), (colId, value) => {
+      const hash = tagValueHash(uid, colId, valueHashOf(value));
+      if (listed.has(hash)) return;
+      const anyHash = tagValueHash(uid, colId, ANY_VALUE);
+      const tag = schema.tags.find((one) => one.colId === colId);
+      // No select chooses vgroups by a dropped tag, or by a FLOAT, which vnodes round.
+      if (tag === undefined || tag.type === SqlType.FLOAT || listed.has(anyHash)) return;
+      unlisted.push({ table: meta.name(tid), tag: tag.name, hash, anyHash });
+    });
+    return unlisted.length < MAX_UNLISTED_TAGS;
+  });
+  return unlisted.slice(0, MAX_UNLISTED_TAGS);
+}
+
+/** Visits the tables that the splits up to `lastSplit` have left here, for as long as `visit` returns true. */
+async function visitTables(
+  meta: Meta,
+  lastSplit: number,
+  visit: (schema: MetaSchema, tid: number) => boolean,
+): Promise<void> {
+  const { tables, marks } = meta;
   let visited = 0;
-  for (const { uid, tids } of meta.schemas()) {
-    for (const tid of tids.all().slice()) {
+  for (const schema of meta.schemas()) {
+    for (const tid of schema.tids.all().slice()) {
       if (++visited % STEP_TABLES === 0) await yieldToEventLoop();
       if (!tables.has(tid) || (marks.moved.get(tables.uid(tid)) ?? Infinity) <= lastSplit) continue;
-      visitTags(tables.tags(tid), (colId, value) =>
-        values.add(tagValueHash(uid, colId, valueHashOf(value))),
-      );
-      if (values.size > MAX_TAG_VALUES) return { lastChange, hashes: undefined };
+      if (!visit(schema, tid)) return;
     }
   }
-  return { lastChange, hashes: values.between() };
 }

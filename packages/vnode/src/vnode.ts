@@ -507,6 +507,7 @@ export class Vnode {
       memoryBytes: stats.memoryBytes,
       fileBytes: stats.fileBytes,
       lastChange: this.meta.lastChange,
+      guardsTags: this.meta.tagGuard.isOn,
       logRecords: this.replica.lastVersion - this.replica.firstRetainedVersion + 1,
       commits: stats.flushes,
       duplicates: this.duplicates.counts,

@@ -100,12 +100,17 @@ export const vgroupRecords = {
   trimChanges: variant(31, { ...vgroup, trimmed: f64 }),
   moveTables: variant(41, { db: string, from: u32, to: u32, uids }),
   setMarks: variant(42, { ...vgroup, marks }),
-  /** Replaces the hashes of the tag values that its tables were found or created with. */
+  /**
+   * Replaces the hashes of the tag values that its tables were found or created with. They hold for a
+   * vnode that has the changes of its queue up to `coversFrom`. Without that, they are not used.
+   */
   setTagValues: variant(
     150,
-    { vgId: u32, isInherited: bool, hashes: u32Array },
+    { vgId: u32, isInherited: bool, hashes: u32Array, coversFrom: since(Level.tagHistories, f64) },
     { since: Level.tagDirectory },
   ),
+  /** The vgroup may have any tag value, until its values have been read again. */
+  forgetTagValues: variant(155, { vgId: u32 }, { since: Level.tagHistories }),
   /** Adds the hashes of tag values that its tables are about to get. */
   assignTagValues: variant(151, { vgId: u32, hashes: u32Array }, { since: Level.tagDirectory }),
   /** Appends a payload to the queue. */

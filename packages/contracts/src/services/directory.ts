@@ -1,11 +1,9 @@
 /** The calls that tell a select where tables and tag values are (docs/internals/protocols/catalog.md). */
-import { count, f64, list, maybe, nothing, struct, u32, type TypeOf } from '@tdnode/codec';
-import type { TagValue, VgId } from '@tdnode/common';
+import { count, f64, list, maybe, nothing, string, struct, u32, type TypeOf } from '@tdnode/codec';
 import { call, service } from '../call.ts';
 import { Level } from '../levels.ts';
 import type { Service } from '../service.ts';
 import { name, u32Array, vgId } from '../values.ts';
-import { valueHashOf } from '../tag-value-hash.ts';
 
 /** The values of `tagValueHash` in the inclusive range. A vgroup that is not listed may have any. */
 const tagPage = struct({
@@ -39,34 +37,17 @@ export const directoryCalls = service('directory', {
     request: struct({ vgId, tags: list(assignedTag) }),
     response: nothing,
   }),
+  /**
+   * Compares a vgroup's tag set with its tables. Returns a table and tag that a select would have
+   * missed, after it has discarded the set.
+   */
+  checkTags: call({
+    ...directoryCall,
+    since: Level.tagHistories,
+    request: struct({ vgId }),
+    response: maybe(struct({ table: string, tag: string })),
+  }),
   /** Follows that change, which may have taken a table out of a grant. */
   tagsChanged: call({ ...directoryCall, request: struct({ vgId }), response: nothing }),
 });
 export type DirectoryService = Service<typeof directoryCalls>;
-
-/** A `setTag` change of a child table of this supertable. */
-export interface TagAssignment {
-  readonly uid: number;
-  readonly schemaUid: number;
-  readonly colId: number;
-  readonly value: TagValue;
-}
-
-/** Every write of `setTag` changes runs in this, or selects would not look for their values there. */
-export async function withAnnouncedTags(
-  { directory, level }: { readonly directory: DirectoryService; readonly level: number },
-  target: VgId,
-  assignments: readonly TagAssignment[],
-  write: () => Promise<unknown>,
-): Promise<void> {
-  const isAnnounced = assignments.length > 0 && level >= Level.tagDirectory;
-  const tags = assignments.map(({ uid, schemaUid, colId, value }) => ({
-    uid,
-    schemaUid,
-    colId,
-    valueHash: value === null ? undefined : valueHashOf(value),
-  }));
-  if (isAnnounced) await directory.assignTags({ vgId: target, tags });
-  await write();
-  if (isAnnounced) await directory.tagsChanged({ vgId: target });
-}

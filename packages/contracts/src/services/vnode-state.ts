@@ -101,6 +101,8 @@ export const vnodeStats = struct({
   duplicates: advisory(Level.duplicateRules, struct({ discarded: count, unchecked: count })),
   usage: advisory(Level.spreading, usage),
   space: advisory(Level.diskAccounts, vnodeSpace),
+  /** Whether it has applied a `guardTags`. */
+  guardsTags: advisory(Level.tagHistories, bool),
 });
 export type VnodeStats = TypeOf<typeof vnodeStats>;
 
@@ -135,5 +137,7 @@ export const vnodeReport = struct({
   /** Only leaders report it. */
   usage: advisory(Level.spreading, usage),
   space: advisory(Level.diskAccounts, vnodeSpace),
+  /** Whether it has applied a `guardTags`. Reported with `lastChange`. */
+  guardsTags: advisory(Level.tagHistories, bool),
 });
 export type VnodeReport = TypeOf<typeof vnodeReport>;

@@ -14,6 +14,7 @@ import {
   since,
   string,
   struct,
+  u32,
   u64,
   union,
   variant,
@@ -42,6 +43,10 @@ import { vnodeStats } from './vnode-state.ts';
 import { tagsById } from '../records/stream-sources.ts';
 
 const MAX_UIDS = 1_000_000;
+
+/** A table's tag, with the `tagValueHash` of its value and of `ANY_VALUE`. */
+const unlistedTag = struct({ table: string, tag: string, hash: u32, anyHash: u32 });
+export type UnlistedTag = TypeOf<typeof unlistedTag>;
 const MAX_TAGS = 1024;
 
 /** The tables of a vnode at one moment. */
@@ -318,12 +323,32 @@ export const vnodeCalls = service('vnode', {
   }),
   /**
    * The `tagValueHash` of every value in the tables that the changes up to `lastChange` have created.
-   * `hashes` is undefined above MAX_TAG_VALUES. `lastSplit` is as for `query`.
+   * `hashes` is undefined above MAX_TAG_VALUES. `lastSplit` is as for `query`. With `coversFrom`, it
+   * also has each value that was replaced after the `guardTags` of that number.
    */
   tagValues: call({
     since: Level.tagDirectory,
     request: struct({ vgId, lastSplit: count }),
-    response: struct({ lastChange: f64, hashes: maybe(u32Array) }),
+    response: struct({
+      lastChange: f64,
+      hashes: maybe(u32Array),
+      coversFrom: advisory(Level.tagHistories, f64),
+    }),
+    isIdempotent: true,
+  }),
+  /** The first MAX_UNLISTED_TAGS tag values that `hashes` do not cover. `lastSplit` is as for `query`. */
+  unlistedTags: call({
+    since: Level.tagHistories,
+    request: struct({ vgId, lastSplit: count, hashes: u32Array }),
+    response: list(unlistedTag),
+    isIdempotent: true,
+    maxBytes: MAX_LARGE_BYTES,
+  }),
+  /** The number of the last change from the mnode that one replica has applied. */
+  lastChange: call({
+    since: Level.tagHistories,
+    request: struct({ vgId, dnodeId: count }),
+    response: f64,
     isIdempotent: true,
   }),
   /** An entry for each owner that has rows. `lastSplit` is as for `query`. */

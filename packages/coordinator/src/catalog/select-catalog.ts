@@ -64,6 +64,11 @@ export class SelectCatalog {
     return this.#source.featureLevel() >= Level.readLeases;
   }
 
+  /** False until the cluster is upgraded, because the tag sets of an older mnode may lack values. */
+  get choosesByTags(): boolean {
+    return this.#source.featureLevel() >= Level.tagHistories;
+  }
+
   /** Whether it has the effects of all statements that have returned. */
   get isCurrent(): boolean {
     return this.#freshness.isCurrent;

@@ -1,6 +1,11 @@
-/** `check database d`: compares the replicas of every vgroup and returns one row per replica. */
-import { SqlType } from '@tdnode/common';
-import type { MnodeService, ReplicaDigest } from '@tdnode/contracts';
+/** `check database d`: compares the replicas and the tag set of every vgroup, and returns one row per replica. */
+import { SqlType, TaosError, errorMessageOf } from '@tdnode/common';
+import {
+  Level,
+  type DirectoryService,
+  type MnodeService,
+  type ReplicaDigest,
+} from '@tdnode/contracts';
 import { followingMoves, type LocatedVgroup } from '../catalog/following-moves.ts';
 import type { SqlResult } from '../sql-service.ts';
 import { tabulate, type TabulatedColumn } from '../select/tabulate.ts';
@@ -29,8 +34,8 @@ const COLUMNS: readonly TabulatedColumn<ReplicaCheck>[] = [
 /** Runs the statement. A replica that fails is a row of the result, not an error. */
 export async function checkDatabase(
   vgroups: readonly LocatedVgroup[],
-  mnode: Pick<MnodeService, 'database'>,
-  environment: CompareEnvironment,
+  mnode: Pick<MnodeService, 'database' | 'directory'>,
+  environment: CompareEnvironment & { readonly featureLevel: () => number },
 ): Promise<SqlResult> {
   const checks: ReplicaCheck[] = [];
   const queue = vgroups.values();
@@ -40,12 +45,34 @@ export async function checkDatabase(
         run: (current) => compareReplicas(current, environment),
         hasFailure: (verdicts) => verdicts.some(({ status }) => status === 'unavailable'),
       });
-      checks.push(...own);
+      const hasTagSets = environment.featureLevel() >= Level.tagHistories;
+      checks.push(...(hasTagSets ? await withTagVerdict(own, mnode.directory) : own));
     }
   };
   await Promise.all(Array.from({ length: CONCURRENT_VGROUPS }, work));
   checks.sort((a, b) => a.vgId - b.vgId || a.dnodeId - b.dnodeId);
   return tabulate(COLUMNS, checks);
+}
+
+/** Selects by tag rely on the mnode's set of a vgroup's tag values, so its replicas are `ok` only if that is complete. */
+async function withTagVerdict(
+  checks: readonly ReplicaCheck[],
+  directory: DirectoryService,
+): Promise<readonly ReplicaCheck[]> {
+  const sound = checks.find(({ status }) => status === 'ok');
+  if (sound === undefined) return checks;
+  let verdict: Pick<ReplicaCheck, 'status' | 'detail'>;
+  try {
+    const missed = await directory.checkTags({ vgId: sound.vgId });
+    if (missed === undefined) return checks;
+    const detail = `selects by the tag ${missed.tag} could miss the table ${missed.table}; the mnode's list of tag values is corrected, and the replica needs no repair`;
+    verdict = { status: 'differs', detail };
+  } catch (error) {
+    if (!(error instanceof TaosError)) throw error;
+    const detail = `its tag values were not compared with the mnode's list: ${errorMessageOf(error)}`;
+    verdict = { status: 'unavailable', detail };
+  }
+  return checks.map((check) => (check.status === 'ok' ? { ...check, ...verdict } : check));
 }
 
 function hexOf({ schemaHash, tableHash, rowHash }: ReplicaDigest): string {

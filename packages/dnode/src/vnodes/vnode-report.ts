@@ -44,8 +44,10 @@ function lastChangeOf({
   lastChange,
   replication,
   damaged,
-}: VnodeStats): Pick<VnodeReport, 'lastChange'> {
+  guardsTags,
+}: VnodeStats): Pick<VnodeReport, 'lastChange' | 'guardsTags'> {
   // A vnode that could not open its table metadata does not know its last change.
   const isKnown = damaged === undefined || lastChange !== 0;
-  return replication.role === 'master' && isKnown ? { lastChange } : {};
+  if (replication.role !== 'master' || !isKnown) return {};
+  return { lastChange, ...(guardsTags !== undefined && { guardsTags }) };
 }

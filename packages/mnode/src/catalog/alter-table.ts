@@ -414,7 +414,6 @@ async function setTag(
 ): Promise<AdminResult> {
   const convert = tagConverter(context, session, 'invalid tag value');
   const changes = action.values.map((assignment) => tagChange(db, table, assignment, convert));
-  const payload = encodeChanges(changes);
   await requireStillWritable(context, db, { ...table, newTags: changes }, session);
   const { cluster, vnodes } = context;
   const vgroup = vgroupOf(db, table.vgId);
@@ -422,10 +421,14 @@ async function setTag(
     reason = cluster.isAwaitingReports ? undefined : unavailabilityOf(cluster, { db, vgroup }),
   ] = await awaitDelivery(context, db, [table.name]);
   if (reason !== undefined) throw reason;
-  const announcer = { directory: directoryService(context), level: levelInForce(stateOf(context)) };
+  const announcer = {
+    directory: directoryService(context),
+    featureLevel: () => levelInForce(stateOf(context)),
+    clock: context.clock,
+  };
   const assignments = changes.map((change) => ({ ...change, schemaUid: table.schemaUid }));
-  await withAnnouncedTags(announcer, table.vgId, assignments, () =>
-    vnodes.write(table.vgId, 'change', payload),
+  await withAnnouncedTags(announcer, table.vgId, assignments, (proof) =>
+    vnodes.write(table.vgId, 'change', encodeChanges([...changes, ...proof])),
   );
   // A user might run `undo last`, which would take an earlier change. Dialect 2 answers as TDengine does.
   const warning = 'this cannot be undone, unlike an update of tags';

@@ -53,17 +53,18 @@ export function placeTables(context: Context, db: DbState, count: number): Table
     fill: { room: plan.room, current: Math.max(0, current) },
     records: added.flatMap(({ vgId, replicas }) => [
       { kind: 'addVgroup', db: db.name, vgId, replicas },
-      firstChanges(db, vgId),
+      firstChanges(stateOf(context), db, vgId),
       ...firstTagValues(context, vgId),
     ]),
     refused: plan.refused,
   };
 }
 
-/** A new vgroup is known to have none. */
+/** A new vgroup is known to have none, and its first change guards its tags. */
 function firstTagValues(context: Context, vgId: number): SdbRecord[] {
-  if (levelInForce(stateOf(context)) < Level.tagDirectory) return [];
-  return [{ kind: 'setTagValues', vgId, isInherited: false, hashes: new Uint32Array(0) }];
+  if (levelInForce(stateOf(context)) < Level.tagHistories) return [];
+  const hashes = new Uint32Array(0);
+  return [{ kind: 'setTagValues', vgId, isInherited: false, hashes, coversFrom: 0 }];
 }
 
 /**

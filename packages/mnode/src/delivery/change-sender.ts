@@ -70,6 +70,8 @@ interface DeliveryState {
    * anything is sent.
    */
   isInDoubt: boolean;
+  /** See `ChangeSender.historyOf`. */
+  history: symbol;
   /** The vnode's tables do not match the numbered changes, so it needs a resync. */
   isDiverged: boolean;
   /** This leader placed the vgroup, and a majority of its replicas may not exist yet. */
@@ -115,6 +117,14 @@ export class ChangeSender {
   /** Whether it may lack the changes of a statement that has returned. */
   isLagging(vgroup: VgroupState): boolean {
     return this.#deliveries.get(vgroup.vgId)?.isPrompt !== true && this.mayLackChanges(vgroup);
+  }
+
+  /**
+   * Identifies the history of changes that this leader knows a vgroup to have. The value is another
+   * once the vnode is found to have lost confirmed changes, or the leadership has ended.
+   */
+  historyOf(vgroup: VgroupState): symbol {
+    return this.#deliveryOf(vgroup).history;
   }
 
   /**
@@ -224,6 +234,7 @@ export class ChangeSender {
       delivery = {
         ...flags,
         confirmed: changes.trimmed,
+        history: Symbol(),
         target: 0,
         reported: 0,
         isPrompt: false,
@@ -321,7 +332,13 @@ export class ChangeSender {
       : delivery.confirmed;
     const { vgroup } = this.#placeOf(vgId, delivery);
     if (after > lastChangeOf(vgroup)) return this.#renumber(vgId, delivery, after);
+    if (after < delivery.confirmed) delivery.history = Symbol();
     delivery.confirmed = Math.min(delivery.confirmed, after);
+    const { stored, coversFrom } = vgroup.tagValues;
+    // The vnode may have tags that are older than the set. Once it has its changes again, nothing
+    // would show that, so the set goes first.
+    if (stored !== undefined && after < coversFrom)
+      return services.sdb.propose([{ kind: 'forgetTagValues', vgId }]);
     if (after < vgroup.changes.trimmed || delivery.isDiverged) return this.#resync(vgId, delivery);
     delivery.isInDoubt = false;
     // If the vnode is beyond `confirmed`, its last changes may not be synced yet. A message is then

@@ -5,7 +5,12 @@
 import { crc32 } from 'node:zlib';
 import { exactText } from '@tdnode/common';
 import { Level, decodeChanges, type Change, type VnodeCatalog } from '@tdnode/contracts';
-import { normalTableChanges, schemaChange, type SchemaDefinition } from '../sdb/change-queue.ts';
+import {
+  normalTableChanges,
+  schemaChange,
+  tagGuardChanges,
+  type SchemaDefinition,
+} from '../sdb/change-queue.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { recordsOf } from '../sdb/dropped.ts';
 import { keptColumnChanges } from '../sdb/kept-columns.ts';
@@ -112,7 +117,11 @@ export function planResync(state: SdbState, place: VgroupPlace, found: VnodeCata
   const marks = markChanges(place, queue);
   const purges = queue.filter(({ kind }) => kind === 'keepColumns' || kind === 'trimUndoLog');
   const kept = [...purges, ...keptColumnChanges(db)];
-  return { changes: changes.concat(marks, renames, kept), dropped: uids.length, untagged };
+  return {
+    changes: changes.concat(marks, renames, kept, tagGuardChanges(state)),
+    dropped: uids.length,
+    untagged,
+  };
 }
 
 /**

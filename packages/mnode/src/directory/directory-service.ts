@@ -10,6 +10,7 @@ import {
 import { commit, stateOf, type Context } from '../context.ts';
 import { schemaOfTable, type VgroupState } from '../sdb/db-state.ts';
 import { moveRecords } from '../streams/loss-records.ts';
+import { checkTags } from './check-tags.ts';
 
 /** The tables that one call of `neighbours` considers. */
 const NEIGHBOURS = 128;
@@ -42,6 +43,7 @@ export function directoryService(context: Context): DirectoryService {
       if (moves.length > 0) await commit(context, moves);
       await assignTags(context, vgId, tags);
     },
+    checkTags: ({ vgId }) => checkTags(context, vgId),
     async tagsChanged({ vgId }) {
       const { vgroups, users } = stateOf(context);
       const db = vgroups.find(vgId)?.db.name;

@@ -1,6 +1,5 @@
 import { HashSet, errorMessageOf, type VgId } from '@tdnode/common';
 import {
-  CACHE_LEASE_MS,
   EncodedTables,
   Level,
   MAX_TAG_VALUES,
@@ -8,27 +7,44 @@ import {
   type Change,
 } from '@tdnode/contracts';
 import { unavailabilityOf, type VgroupPlace } from '../cluster/view.ts';
-import { stateOf, type Context } from '../context.ts';
+import { commit, stateOf, type Context } from '../context.ts';
+import { changeRecord } from '../delivery/marks.ts';
 import { lastChangeOf } from '../sdb/change-queue.ts';
 import type { VgroupState } from '../sdb/db-state.ts';
 import { levelInForce } from '../sdb/state.ts';
-import { visitCreatedValues } from '../sdb/tag-values.ts';
+import { visitCreatedValues, type TagValues } from '../sdb/tag-values.ts';
 
 /** A vgroup whose set stays too large is read again after this time. */
 const REPEAT_MS = 3_600_000;
 const RETRY_MS = 10_000;
+/** How long a rebuild waits for the followers, before it leaves them until the next attempt. */
+const FOLLOWER_WAIT_MS = 2000;
+const FOLLOWER_POLL_MS = 50;
 /** A smaller set is not worth a search for the values of dropped tables. */
 const MIN_OUTDATED = 4096;
 
-/** Reads the tag values of vgroups whose sets are unknown or too wide, during one leadership term. */
+/** Spaces out the readings of one vgroup. It ends early if the vgroup is split, or loses its set. */
+interface Pause {
+  /** Monotonic ms. */
+  readonly until: number;
+  readonly lastSplit: number;
+  readonly stored: TagValues['stored'];
+}
+
+/**
+ * Reads the tag values of vgroups whose sets are unknown or too wide, during one leadership term.
+ *
+ * 1. A `guardTags` change goes into the vgroup's queue, for example as number 7. From that change on,
+ *    the vnode accepts only tag values that the mnode already has in `assigned`.
+ * 2. The rebuild waits until every replica has change 7, so that any of them can take over.
+ * 3. The leader returns the values that its tables have, and those that they have lost since change 7.
+ *
+ * The new set therefore holds for every state of the vnode from change 7 on. If a vnode is ever found
+ * before that change, `ChangeSender` discards the set.
+ */
 export class TagRebuilds {
   readonly #context: Context;
-  /** The monotonic time before which a vgroup is not read again, unless it is split. */
-  readonly #pauses = new WeakMap<VgroupState, { until: number; lastSplit: number }>();
-  /** Until then, a dnode may not know of an upgrade, and so set tags unannounced. */
-  #upgradeEnd = -Infinity;
-  /** The vgroups that existed during that time, and have not been read since. */
-  readonly #doubtful = new WeakSet<VgroupState>();
+  readonly #pauses = new WeakMap<VgroupState, Pause>();
 
   constructor(context: Context) {
     this.#context = context;
@@ -36,65 +52,96 @@ export class TagRebuilds {
 
   /** Rebuilds the sets that are due, one at a time. */
   async step(): Promise<void> {
-    const { clock, logger } = this.#context;
     const state = stateOf(this.#context);
-    const isUpgraded = levelInForce(state) >= Level.tagDirectory;
-    if (!isUpgraded && state.dnodes.size > 1) this.#upgradeEnd = clock.monotonic() + CACHE_LEASE_MS;
-    if (!isUpgraded) return;
-    for (const db of state.dbs.values()) {
-      for (const vgroup of db.vgroups) {
-        if (clock.monotonic() < this.#upgradeEnd) this.#doubtful.add(vgroup);
-        else if (this.#isDue({ db, vgroup }))
-          await this.#rebuild(vgroup).catch((error: unknown) =>
-            // Selects only ask more vgroups until the next attempt.
-            logger.debug(
-              'MND',
-              () => `vgId:${vgroup.vgId} lists no tags: ${errorMessageOf(error)}`,
-            ),
-          );
-      }
-    }
+    if (levelInForce(state) < Level.tagHistories) return;
+    for (const db of state.dbs.values())
+      for (const vgroup of db.vgroups)
+        if (this.#isDue({ db, vgroup })) await this.#attempt({ db, vgroup });
   }
 
   #isDue(place: VgroupPlace): boolean {
-    const { sdb, cluster, clock } = this.#context;
+    const { sdb, cluster } = this.#context;
     const { db, vgroup } = place;
     const { stored, isInherited } = vgroup.tagValues;
-    if (!sdb.isLeader || db.vgroups.length < 2) return false;
-    const pause = this.#pauses.get(vgroup);
-    if (pause?.lastSplit === vgroup.marks.lastSplit && clock.monotonic() < pause.until)
-      return false;
-    const isWanted =
-      stored === undefined || isInherited || this.#doubtful.has(vgroup) || isMostlyOutdated(place);
-    return isWanted && unavailabilityOf(cluster, place) === undefined;
+    if (!sdb.isLeader || db.vgroups.length < 2 || this.#isPaused(vgroup)) return false;
+    if (stored !== undefined && !isInherited && !isMostlyOutdated(place)) return false;
+    return (
+      sdb.state.vgroups.find(vgroup.vgId)?.vgroup === vgroup &&
+      vgroup.changes.isNumbered &&
+      vgroup.replicas.every((id) => cluster.liveness.isOnline(id)) &&
+      unavailabilityOf(cluster, place) === undefined
+    );
   }
 
-  async #rebuild(vgroup: VgroupState): Promise<void> {
-    const { sdb, vnodes, clock } = this.#context;
+  #isPaused(vgroup: VgroupState): boolean {
+    const pause = this.#pauses.get(vgroup);
+    return (
+      pause?.lastSplit === vgroup.marks.lastSplit &&
+      pause.stored === vgroup.tagValues.stored &&
+      this.#context.clock.monotonic() < pause.until
+    );
+  }
+
+  async #attempt(place: VgroupPlace): Promise<void> {
+    const { clock, logger } = this.#context;
+    const { vgroup } = place;
+    const { lastSplit } = vgroup.marks;
+    let isRead = false;
+    try {
+      isRead = await this.#rebuild(place);
+    } catch (error) {
+      // Selects only ask more vgroups until the next attempt.
+      logger.debug('MND', () => `vgId:${vgroup.vgId} lists no tags: ${errorMessageOf(error)}`);
+    }
+    const until = clock.monotonic() + (isRead ? REPEAT_MS : RETRY_MS);
+    this.#pauses.set(vgroup, { until, lastSplit, stored: vgroup.tagValues.stored });
+  }
+
+  /** Returns false if something has interfered, so that another attempt should follow soon. */
+  async #rebuild(place: VgroupPlace): Promise<boolean> {
+    const context = this.#context;
+    const { sdb, vnodes, sender } = context;
+    const { vgroup } = place;
     const { vgId, changes } = vgroup;
     const { lastSplit } = vgroup.marks;
-    const pause = { until: clock.monotonic() + RETRY_MS, lastSplit };
-    this.#pauses.set(vgroup, pause);
+    // A vgroup that takes no changes would otherwise collect a guard from each attempt.
+    if ((await sender.catchUp([vgroup])).length > 0) return false;
+    if (sdb.state.vgroups.find(vgId)?.vgroup !== vgroup) return false;
+    const coversFrom = lastChangeOf(vgroup) + 1;
+    const guard = changeRecord(place, { kind: 'guardTags', number: coversFrom });
+    const [failure] = await commit(context, [guard]);
+    if (failure !== undefined) throw failure;
+    const history = sender.historyOf(vgroup);
+    if (!(await this.#allReplicasReach(vgroup, coversFrom))) return false;
     const found = await vnodes.tagValues({ vgId: vgId as VgId, lastSplit });
     const isUnchanged =
       sdb.state.vgroups.find(vgId)?.vgroup === vgroup &&
       vgroup.marks.lastSplit === lastSplit &&
-      vgroup.changes === changes;
-    const isContinued =
-      changes.isNumbered &&
-      found.lastChange >= changes.trimmed &&
-      found.lastChange <= lastChangeOf(vgroup);
+      vgroup.changes === changes &&
+      sender.historyOf(vgroup) === history;
+    if (!isUnchanged || found.coversFrom !== coversFrom) return false;
     // Otherwise the queue cannot tell which tables the vnode has yet to get.
-    if (!isUnchanged || !isContinued) return;
+    if (found.lastChange < changes.trimmed || found.lastChange > lastChangeOf(vgroup)) return false;
     const values = new HashSet(found.hashes);
     for (const payload of changes.payloads.slice(found.lastChange - changes.trimmed))
-      for (const change of decodeChanges(payload)) if (!addValues(values, change)) return;
+      for (const change of decodeChanges(payload)) if (!addValues(values, change)) return false;
     if (found.hashes !== undefined && values.size <= MAX_TAG_VALUES) {
       const hashes = values.between();
-      await sdb.propose([{ kind: 'setTagValues', vgId, isInherited: false, hashes }]);
+      await sdb.propose([{ kind: 'setTagValues', vgId, isInherited: false, hashes, coversFrom }]);
     }
-    this.#doubtful.delete(vgroup);
-    pause.until = clock.monotonic() + REPEAT_MS;
+    return true;
+  }
+
+  async #allReplicasReach({ vgId, replicas }: VgroupState, number: number): Promise<boolean> {
+    const { vnodes, clock } = this.#context;
+    const deadline = clock.monotonic() + FOLLOWER_WAIT_MS;
+    for (const dnodeId of replicas) {
+      while ((await vnodes.lastChange({ vgId: vgId as VgId, dnodeId })) < number) {
+        if (clock.monotonic() >= deadline) return false;
+        await clock.sleep(FOLLOWER_POLL_MS);
+      }
+    }
+    return true;
   }
 }
 

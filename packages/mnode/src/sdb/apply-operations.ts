@@ -58,7 +58,8 @@ export function applyOperation(state: SdbState, record: OperationRecord, apply: 
 function moveTables(db: DbState, { from, to, uids }: RecordOf<'moveTables'>): void {
   const source = vgroupOf(db, from);
   const target = vgroupOf(db, to);
-  inheritTagValues(source.tagValues, target.tagValues);
+  // A vgroup that is restored in place of a lost one has the tags of its backup, which may be older.
+  if (target.marks.parent === from) inheritTagValues(source.tagValues, target.tagValues);
   for (const ordinal of db.tables.move(new Set(uids), to)) {
     const schema = schemaOfTable(db, ordinal);
     countTables(schema, source, -1);

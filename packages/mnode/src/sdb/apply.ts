@@ -17,7 +17,6 @@ import { applyFeedRecord } from './apply-feed.ts';
 import { applyOperation } from './apply-operations.ts';
 import { applyRenameDb, applyRenameTable } from './apply-renames.ts';
 import { expandCarrierRecord, type CarrierRecord } from './carrier-records.ts';
-import { publishTables, stageTables } from './staged-tables.ts';
 import { revokeDropped } from './dropped-grants.ts';
 import { applyToUsers, removeGrants } from './apply-users.ts';
 import {
@@ -31,9 +30,15 @@ import {
   type VgroupState,
 } from './db-state.ts';
 import { MNODE_VGID } from './replication.ts';
+import { publishTables, stageTables } from './staged-tables.ts';
 import type { SdbState } from './state.ts';
 import { applySourceRecord } from './stream-sources.ts';
-import { addCreatedValues, applyTagValues, unknownTagValues } from './tag-values.ts';
+import {
+  addCreatedValues,
+  applyTagValues,
+  unknownTagValues,
+  type TagValuesRecord,
+} from './tag-values.ts';
 import { applyResultOwners } from './result-owners.ts';
 
 const FINISHED_JOBS_KEPT = 100;
@@ -170,6 +175,7 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   setMarks: operation,
   queueChange: operation,
   setTagValues,
+  forgetTagValues: setTagValues,
   assignTagValues: setTagValues,
 
   softDrop: operation,
@@ -238,11 +244,14 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   dropView: inDb((db, { name }) => void db.views.delete(name)),
 };
 
+/** Every kind of record. record-costs.test.ts requires a case for each. */
+export const RECORD_KINDS = Object.keys(APPLIERS) as readonly SdbRecord['kind'][];
+
 function applyCarrierRecord(state: SdbState, record: CarrierRecord): void {
   for (const one of expandCarrierRecord(state, record)) applyRecord(state, one);
 }
 
-function setTagValues(state: SdbState, record: RecordOf<'setTagValues' | 'assignTagValues'>): void {
+function setTagValues(state: SdbState, record: TagValuesRecord): void {
   const place = state.vgroups.find(record.vgId);
   assert(place !== undefined, `record ${record.kind} must name an existing vgroup: ${record.vgId}`);
   applyTagValues(place.vgroup.tagValues, record);

@@ -173,6 +173,7 @@ const RULES: { readonly [Kind in SdbRecord['kind']]: Rule<RecordOf<Kind>> } = {
     vgroups.find(vgId)?.vgroup.marks.lastSplit === marks.lastSplit ? [] : wholeDatabase({ db }),
   setChanges: ({ vgId }, state) => tagValues(vgId, state),
   setTagValues: ({ vgId }, state) => tagValues(vgId, state),
+  forgetTagValues: ({ vgId }, state) => tagValues(vgId, state),
   assignTagValues: ({ vgId, hashes }, state) =>
     tagValues(vgId, state, hashes.byteLength <= MAX_LISTED_BYTES ? () => [...hashes] : undefined),
 

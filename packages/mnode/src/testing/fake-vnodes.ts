@@ -201,6 +201,14 @@ export class FakeVnodes implements VnodeService {
     return { lastChange: this.#vnode(vgId).lastChange, hashes: undefined };
   }
 
+  async unlistedTags(): Promise<[]> {
+    return [];
+  }
+
+  async lastChange({ vgId }: { vgId: VgId }): Promise<number> {
+    return this.#vnode(vgId).lastChange;
+  }
+
   async diskUsage(): Promise<[]> {
     return [];
   }
@@ -335,6 +343,8 @@ function apply(vnode: FakeVnode, change: Change): void {
     case 'purgeMoved':
     case 'placement':
     case 'trimUndoLog':
+    case 'guardTags':
+    case 'announced':
     case 'keepColumns':
       return; // these decide which tables and rows can be read; tests read them from `log`
     case 'deleteRows':

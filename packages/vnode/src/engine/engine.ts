@@ -63,7 +63,7 @@ import { VnodeDisks, type DiskServices } from './vnode-disks.ts';
 import { createVnodeFolder, setVnodeAside, writeConfig } from './vnode-folder.ts';
 import { VnodeSlots } from './vnode-slots.ts';
 import { EngineSpace } from './engine-space.ts';
-import { readTagValues } from '../tag-values.ts';
+import { findUnlistedTags, readTagValues } from '../tag-values.ts';
 
 /** The length of one time slice of queries. */
 const SLICE_MS = 5;
@@ -263,6 +263,9 @@ export class Engine {
           const values = await readTagValues(vnode.meta, lastSplit);
           return this.#onceCommitted(this.#leaderVnode(vgId), values);
         }),
+      unlistedTags: (request) =>
+        this.#withLease(request.vgId, ({ meta }) => findUnlistedTags(meta, request)),
+      lastChange: ({ vgId }) => this.#wokenVnode(vgId).meta.lastChange,
       findSeries: (search) => this.#withLease(search.vgId, () => this.#findSeries(search)),
       matchTables: (match) => this.#withLease(match.vgId, ({ meta }) => matchTables(meta, match)),
       hasLeftCondition: (query) =>

@@ -121,6 +121,8 @@ function eventsOfChange(meta: Meta, change: Change, offset: number): FeedEvent[]
     case 'corrected':
     case 'keepDeleted':
     case 'trimUndoLog':
+    case 'guardTags':
+    case 'announced':
       return [];
   }
 }

@@ -75,6 +75,8 @@ export function selectTables(
     }
   }
   meta.tracksRemovals = image.tracksRemovals;
+  // The new vgroup of a split inherits the mnode's tag set, which needs the guard.
+  meta.tagGuard.isOn = split !== undefined && image.tagGuard.isOn;
   // An mnode of release 0.5.0 leaves the kept columns of a split to the image.
   const inheritsKept = split !== undefined && !changes.some(({ kind }) => kind === 'keepColumns');
   for (const [tid, { schema }] of kept) {

@@ -219,6 +219,8 @@ export class MetaStore {
    */
   rebase(version: number, tidEnd: number): void {
     this.meta.tables.skipTo(tidEnd);
+    // Tables may have older tags again. Without the guard, the mnode reads them anew.
+    this.meta.tagGuard.isOn = false;
     this.#writeCheckpoint(version);
     this.#pending = [];
     this.#pendingBytes = 0;
@@ -323,7 +325,7 @@ export function versionBeforeMetaLog(fs: FileSystem, folder: string): number {
  *   and which a split has moved to another vgroup;
  * - the `ChangeSenders`, if there are any (last piece only, and then always after marks);
  * - the sealed tables, if there are any (likewise, after senders);
- * - the changes that restore what is recorded about expired rows and kept columns, if any
+ * - the changes that restore what is recorded about expired rows, kept columns and the tag guard, if any
  *   (likewise, after those).
  */
 function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, void> {
@@ -372,6 +374,7 @@ function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, vo
 
 function remainingChanges(meta: Meta): Change[] {
   const changes: Change[] = meta.tracksRemovals ? [{ kind: 'trackRemovals' }] : [];
+  if (meta.tagGuard.isOn) changes.push({ kind: 'guardTags', number: 0 });
   for (const { uid, expiry, keptColumns: columns } of meta.schemas()) {
     if (expiry !== NO_EXPIRY) changes.push({ kind: 'setExpiry', uid, expiry });
     if (columns.length > 0) changes.push({ kind: 'keepColumns', uid, columns });

@@ -11,6 +11,8 @@ import {
   EncodedTables,
   NO_TAG_HASH,
   keepsTags,
+  tagValueHash,
+  valueHashOf,
   type Change,
   type CreateTables,
   type MarkChange,
@@ -23,6 +25,7 @@ import { SeriesIndex } from './series-index.ts';
 import { TableMap } from './table-map.ts';
 import { TableMarks, outdatedPlacement, sealedTable } from './table-marks.ts';
 import { copyTags, findTag, replaceTag, roundFloats } from './tag-codec.ts';
+import { TagGuard } from './tag-guard.ts';
 import { TagIndex } from './tag-index.ts';
 import { TidList } from './tid-list.ts';
 
@@ -72,6 +75,7 @@ export class Meta {
   readonly series = new SeriesIndex(this.tables);
   readonly marks = new TableMarks();
   readonly senders = new ChangeSenders();
+  readonly tagGuard = new TagGuard();
   /** Sequence number of the last applied change from the mnode. */
   lastChange = 0;
   /** Whether the change `corrected` was applied. A checkpoint keeps it no more than deletes. */
@@ -162,12 +166,14 @@ export class Meta {
   /**
    * Throws for changes that are out of sequence, that refer to a supertable, schema version or
    * table that this vnode does not have, or that set tags or delete rows of a hidden or moved
-   * table. Also throws for a delete from a supertable that was planned before the last split.
+   * table. Also throws for a delete from a supertable that was planned before the last split, and
+   * for a tag that `tagGuard` refuses.
    */
   check(changes: readonly Change[]): void {
     const schemas = new Map<number, Schema>();
     const creations: CreateTables[] = [];
     const { marks } = this;
+    this.tagGuard.check(changes);
     let lastSplit = 0;
     for (const change of changes) {
       if (change.kind === 'placement') ({ lastSplit } = change);
@@ -285,17 +291,29 @@ export class Meta {
       case 'trimUndoLog':
         // The store and the undo log apply these.
         return [];
-      case 'setTag': {
-        const tid = this.tables.find(change.uid);
-        if (tid === 0) return [];
-        this.tables.setTags(tid, replaceTag(this.tables.tags(tid), change.colId, change.value));
-        this.#noteChange(tid, change.colId);
-        this.series.invalidate(this.schemaOf(tid)!, [tid]);
+      case 'guardTags':
+        this.tagGuard.begin(change.number);
         return [];
-      }
+      case 'announced':
+        // Only `check` needs it.
+        return [];
+      case 'setTag':
+        this.#setTag(change);
+        return [];
       default:
         return this.#applyMarkChange(change);
     }
+  }
+
+  #setTag({ uid, colId, value }: Extract<Change, { kind: 'setTag' }>): void {
+    const tid = this.tables.find(uid);
+    if (tid === 0) return;
+    const schema = this.schemaOf(tid)!;
+    const old = this.tag(tid, colId);
+    if (old !== null) this.tagGuard.noteReplaced(tagValueHash(schema.uid, colId, valueHashOf(old)));
+    this.tables.setTags(tid, replaceTag(this.tables.tags(tid), colId, value));
+    this.#noteChange(tid, colId);
+    this.series.invalidate(schema, [tid]);
   }
 
   /** A normal table has its name twice: as a table and as a schema. */
