@@ -41,6 +41,12 @@ export function coversSameRows(a: TableGrant, b: TableGrant): boolean {
   return isSameObject && a.condition === b.condition && a.tagIds.join() === b.tagIds.join();
 }
 
+/** Equal for grants that cover the same rows with the same rights. */
+function keyOfGrant(grant: TableGrant): string {
+  const { db, table, created, condition, tagIds } = grant;
+  return JSON.stringify([db, table, created, condition, tagIds, rightsOf(grant)]);
+}
+
 /** Replaces each grant of each user with what `change` returns for it. Grants that become equal are merged. */
 export function changeTableGrants(
   { users }: SdbState,
@@ -52,11 +58,8 @@ export function changeTableGrants(
     const kept = new Set(after.filter((grant, at) => grant === before[at]));
     if (kept.size === after.length) continue;
     // A copy that was restored with grants may take the name of its dropped original.
-    const isNew = (grant: TableGrant): boolean =>
-      ![...kept].some(
-        (one) => coversSameRows(one, grant) && rightsOf(one).join() === rightsOf(grant).join(),
-      );
-    const tableGrants = after.filter((grant) => kept.has(grant) || isNew(grant));
+    const keptKeys = new Set(Array.from(kept, keyOfGrant));
+    const tableGrants = after.filter((one) => kept.has(one) || !keptKeys.has(keyOfGrant(one)));
     users.set(user.name, { ...user, tableGrants });
   }
 }
