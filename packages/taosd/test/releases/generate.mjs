@@ -7,7 +7,7 @@
 // Each scenario becomes <commit>/<scenario>.tar.br beside this file. An archive holds the data folders (dnode1, dnode2, ...)
 // or a dump, and expected.json: the dnodes' ports, and queries with the rows that the release returned.
 // The scenario `features` needs 0.2.0 or later, `transfers` 0.3.0 and `corrections` 0.4.0; the last two also need mosquitto.
-// Their archives also hold a backup target. `undos` needs 0.5.0.
+// Their archives also hold a backup target. `undos` needs 0.5.0, and `customers` 0.6.0.
 // Generating needs 212 ports on loopback from PORT or 9030; the test runs on any ports.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -24,6 +24,7 @@ import {
   BACKUP_KEY,
   CONSUMED_ROWS,
   CORRECTION_QUERIES,
+  CUSTOMER_QUERIES,
   DATABASES,
   FEATURE_QUERIES,
   FEATURE_SETTINGS,
@@ -33,6 +34,8 @@ import {
   UNDO_QUERIES,
   agedRowOf,
   correctionStatementsOf,
+  customerRowOf,
+  customerStatementsOf,
   featureStatementsOf,
   pendingStatementsOf,
   statementsOf,
@@ -66,6 +69,7 @@ const SCENARIOS = {
     settings: { zone: 'rack1' },
   },
   undos: { count: 1, signal: 'SIGKILL', write: generateUndos },
+  customers: { count: 1, signal: 'SIGKILL', write: generateCustomers },
 };
 
 const [build, release, ...chosen] = process.argv.slice(2);
@@ -116,18 +120,18 @@ class Dnode {
     await this.#process?.stop(signal);
   }
 
-  async send(statement, parameters = '') {
+  async send(statement, parameters = '', login = 'root:taosdata') {
     const response = await fetch(`${this.rest}/rest/sql${parameters}`, {
       method: 'POST',
       body: statement,
-      headers: { authorization: `Basic ${btoa('root:taosdata')}` },
+      headers: { authorization: `Basic ${btoa(login)}` },
     });
     return response.text();
   }
 
   /** The rows as JSON text, so that 64-bit integers keep their digits. Throws if the statement fails. */
-  async rows(statement, parameters) {
-    const text = await this.send(statement, parameters);
+  async rows(statement, parameters, login) {
+    const text = await this.send(statement, parameters, login);
     const rows = /"data":(.*),"rows":/s.exec(text)?.[1];
     if (rows === undefined) throw new Error(`${statement.slice(0, 100)}: ${text}`);
     return rows;
@@ -401,6 +405,38 @@ async function generateUndos(name, root, [dnode]) {
   await dnode.stop(SCENARIOS[name].signal);
   const expected = { ports: [dnode.port], answers, resumeTokens, accessTokens, time: Date.now() };
   archive(name, root, [dnode.name], expected);
+}
+
+/** Splits a vgroup, changes a tag afterwards, and waits until the tag sets choose one vgroup. */
+async function splitTagged(dnode, db) {
+  const [[vgId]] = JSON.parse(await dnode.rows(`show ${db}.vgroups`));
+  await dnode.rows(`split vgroup ${vgId}`);
+  await dnode.rows(`alter table ${db}.t2 set tag g = 102`);
+  for (let g = 3; g < 12; g++)
+    await untilRows(dnode, `explain select v from ${db}.m where g = ${g}`, 'tags choose 1 of 4');
+}
+
+async function untilExtracted(dnode, db) {
+  const [[vgId]] = JSON.parse(await dnode.rows(`show ${db}.vgroups`));
+  const folder = path.join(dnode.dataDir, `vnode/vnode${vgId}/undo`);
+  await until('the undo log has an extract', () =>
+    fs.readdirSync(folder).some((file) => file.endsWith('.rows')),
+  );
+}
+
+/** The rounds are stored as in `generateFeatures`. */
+async function generateCustomers(name, root, [dnode]) {
+  for (const round of [0, 1]) {
+    await dnode.stop('SIGTERM');
+    await dnode.start();
+    for (const statement of customerStatementsOf(round)) await dnode.rows(statement, '?dialect=3');
+    await dnode.rows(customerRowOf(round), '?dialect=3', `north${round}:north-${round}`);
+    await splitTagged(dnode, `tagged${round}`);
+    await untilExtracted(dnode, `extracted${round}`);
+  }
+  const answers = await record(dnode, CUSTOMER_QUERIES);
+  await dnode.stop(SCENARIOS[name].signal);
+  archive(name, root, [dnode.name], { ports: [dnode.port], answers, time: Date.now() });
 }
 
 for (const name of chosen.length > 0 ? chosen : Object.keys(SCENARIOS)) {

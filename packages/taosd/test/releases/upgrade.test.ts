@@ -57,7 +57,7 @@ interface Fixture {
   readonly ports: readonly number[];
   /** The rows of each query, as JSON text. */
   readonly answers: Readonly<Record<string, string>>;
-  /** For `features` and `undos`: when it was written, and the tokens of each round. */
+  /** For `features` and `undos`: when it was written, and the tokens of each round. `customers` has only the time. */
   readonly time: number;
   readonly resumeTokens: readonly string[];
   readonly accessTokens: readonly string[];
@@ -222,6 +222,11 @@ function startAt(dnode: Taosd, time: number): Promise<void> {
 const valuesOf = async (dnode: Taosd, table: string): Promise<unknown[]> =>
   (await sql(dnode, `select v from ${table} order by v`)).flat();
 
+async function expectRecorded(dnode: Taosd, { answers }: Fixture): Promise<void> {
+  for (const [query, rows] of Object.entries(answers))
+    expect(await rowsOf(dnode, query), query).toBe(rows);
+}
+
 const releasesWith = (scenario: string): string[] =>
   opened.filter((release) => existsSync(path.join(FIXTURES, release, `${scenario}.tar.br`)));
 
@@ -344,8 +349,7 @@ async function openWithTransfers(
     pipeTarget: `self ${dnode.rest} token=${fixture.pipeToken}`,
   });
   await startAt(dnode, fixture.time);
-  for (const [query, rows] of Object.entries(fixture.answers))
-    expect(await rowsOf(dnode, query), query).toBe(rows);
+  await expectRecorded(dnode, fixture);
   return dnode;
 }
 
@@ -501,16 +505,12 @@ describe.each(releasesWith('undos'))('release %s', (release) => {
     await install(fixture, cluster);
     const dnode = cluster.first;
     await startAt(dnode, fixture.time);
-    const expectRecorded = async (): Promise<void> => {
-      for (const [query, rows] of Object.entries(fixture.answers))
-        expect(await rowsOf(dnode, query), query).toBe(rows);
-    };
-    await expectRecorded();
+    await expectRecorded(dnode, fixture);
     for (const db of ['exact0', 'exact1', 'slips0', 'slips1']) {
       await sql(dnode, `flush database ${db}`);
       await sql(dnode, `compact database ${db}`);
     }
-    await expectRecorded();
+    await expectRecorded(dnode, fixture);
 
     await Promise.all(
       [0, 1].map(async (round) => {
@@ -519,5 +519,74 @@ describe.each(releasesWith('undos'))('release %s', (release) => {
         await expectTenant(dnode, round, fixture.accessTokens[round]!);
       }),
     );
+  });
+});
+
+/** The tag sets choose the one vgroup of each table, and follow an undo and a new value. */
+async function expectTagSets(dnode: Taosd, db: string): Promise<void> {
+  const expectChosen = async (g: number, v: number): Promise<void> => {
+    const query = `select v from ${db}.m where g = ${g}`;
+    expect(await sql(dnode, query), query).toEqual([[v]]);
+    await until(async () =>
+      expect(String(await sql(dnode, `explain ${query}`)), query).toContain('tags choose 1 of 4'),
+    );
+    expect(await sql(dnode, query), query).toEqual([[v]]);
+  };
+  for (let v = 3; v < 12; v++) await expectChosen(v, v);
+  await expectChosen(102, 2);
+  await undoOnly(dnode, `update ${db}.m`);
+  await expectChosen(1, 1);
+  await sql(dnode, `alter table ${db}.t0 set tag g = 200`);
+  await expectChosen(200, 0);
+}
+
+/** Undoes the one listed change whose statement begins with `text`. */
+async function undoOnly(dnode: Taosd, text: string): Promise<void> {
+  const dropped = await objectsOf(dnode, 'show dropped');
+  const changes = dropped.filter((change) => String(change.sql).startsWith(text));
+  expect(changes, text).toHaveLength(1);
+  await sql(dnode, `undo ${Number(changes[0]!.id)}`);
+}
+
+/** A round's schema is still locked, and its user has one of two tables and sees only that one. */
+async function expectCustomer(dnode: Taosd, round: number): Promise<void> {
+  const db = `service${round}`;
+  const login = `north${round}:north-${round}`;
+  const create = (table: string): Promise<string> =>
+    send(dnode, `insert into ${db}.${table} using ${db}.m tags ('north') values (now, 11)`, login);
+  expect(await create('n1')).toContain('"succ"');
+  expect(await create('n2')).toContain('"error"');
+  const own = await send(dnode, `select v from ${db}.own order by v`, login);
+  expect(JSON.parse(own).data).toEqual([[10], [11]]);
+
+  const point = await fetch(`${dnode.rest}/write?db=${db}`, {
+    method: 'POST',
+    headers: { authorization: `Basic ${btoa('root:taosdata')}` },
+    body: 'm,customer=south volts=230',
+  });
+  expect(await point.text()).toContain('is locked');
+
+  await undoOnly(dnode, `drop tables from ${db}.m`);
+  expect(await valuesOf(dnode, `${db}.own`)).toEqual([1, 2, 3, 10, 11]);
+}
+
+describe.each(releasesWith('customers'))('release %s', (release) => {
+  test('its tag sets, undo extracts, locks, table limits, batched drops and invoker views work', async () => {
+    const fixture = unpack(release, 'customers');
+    const files = readdirSync(fixture.folder, { recursive: true, encoding: 'utf8' });
+    const endings = files.map((file) => path.extname(file));
+    expect(endings).toEqual(expect.arrayContaining(['.rows', '.was']));
+    const cluster = newCluster();
+    await install(fixture, cluster);
+    const dnode = cluster.first;
+    await startAt(dnode, fixture.time);
+    await expectRecorded(dnode, fixture);
+
+    for (const round of [0, 1]) {
+      await expectTagSets(dnode, `tagged${round}`);
+      await expectCustomer(dnode, round);
+      await undoOnly(dnode, `delete from extracted${round}.wide`);
+      expect(await sql(dnode, `select sum(c99) from extracted${round}.wide`)).toEqual([[25_000]]);
+    }
   });
 });

@@ -390,3 +390,66 @@ export const UNDO_QUERIES = [
   'show user privileges',
   'show dropped',
 ];
+
+/** Twelve tables in three vgroups. Table `t<i>` has the value `i`, and at first the tag `i`. */
+function* taggedStatements(db) {
+  yield `create database ${db} keep 36500 cache 1 blocks 3 vgroups 3`;
+  yield `create table ${db}.m (ts timestamp, v int) tags (g int, site varchar(8))`;
+  for (const i of range(12))
+    yield `insert into ${db}.t${i} using ${db}.m tags (${i}, 'site${i % 2}') values (${START_MS}, ${i})`;
+  yield `alter table ${db}.t0 set tag g = 100`;
+  yield `update ${db}.m set g = 101 where g = 1`;
+}
+
+/** A delete that links its segment file, which the compaction then replaces with an extract. */
+function* extractStatements(db) {
+  const columns = range(100).map((i) => `c${i} int`);
+  yield `create database ${db} keep 36500`;
+  yield `create table ${db}.wide (ts timestamp, ${columns.join()})`;
+  for (const part of range(25)) {
+    const rows = range(1000).map((i) => `(${START_MS + part * 1000 + i}${',1'.repeat(100)})`);
+    yield `insert into ${db}.wide values ${rows.join('')}`;
+  }
+  yield `flush database ${db}`;
+  yield `delete from ${db}.wide where ts < ${START_MS + 15_000}`;
+  yield `flush database ${db}`;
+  yield `compact database ${db}`;
+}
+
+/** A locked supertable, a view with its reader's rights, a batch of dropped tables, and a limited user. */
+function* serviceStatements(db, round) {
+  yield `create database ${db} keep 36500 cache 1 blocks 3`;
+  yield `create table ${db}.m (ts timestamp, v int) tags (customer varchar(8)) schema_lock 1`;
+  for (const [i, customer] of ['south', 'gone', 'gone'].entries())
+    yield `insert into ${db}.t${i} using ${db}.m tags ('${customer}') values (${START_MS}, ${i + 1})`;
+  yield `drop tables from ${db}.m where customer = 'gone'`;
+  yield `create view ${db}.own sql security invoker as select v from ${db}.m`;
+  yield `create user north${round} pass 'north-${round}' privilege none max_tables 2`;
+  yield `grant read, insert on ${db}.m with customer = 'north' to north${round}`;
+  yield `grant read on ${db}.own to north${round}`;
+}
+
+/** The statements of round 0 or 1 for what is stored since 0.6.0, in dialect 3. */
+export function* customerStatementsOf(round) {
+  yield* taggedStatements(`tagged${round}`);
+  yield* extractStatements(`extracted${round}`);
+  yield* serviceStatements(`service${round}`, round);
+}
+
+/** What a round's limited user runs. It takes one of that user's two tables. */
+export const customerRowOf = (round) =>
+  `insert into service${round}.n0 using service${round}.m tags ('north') values (${START_MS}, 10)`;
+
+/** Queries on those objects whose results do not depend on the time. */
+export const CUSTOMER_QUERIES = [
+  ...[0, 1].flatMap((round) => [
+    ...[...range(12), 100, 101, 102].map((g) => `select v from tagged${round}.m where g = ${g}`),
+    `select count(*) from tagged${round}.m where site = 'site1'`,
+    `select count(*) from extracted${round}.wide`,
+    `select v from service${round}.own order by v`,
+    `show create table service${round}.m`,
+    `show create view service${round}.own`,
+    `show create user north${round}`,
+  ]),
+  'show user privileges',
+];
