@@ -1,7 +1,7 @@
 /** Reads the key that encrypts backups. No message quotes it, nor the file's name, which may be the key by mistake. */
 import { createSecretKey, type KeyObject } from 'node:crypto';
 import fs from 'node:fs/promises';
-import { TextEncodingError, decodeText } from '@tdnode/common';
+import { TextEncodingError, decodeText, systemCodeOf } from '@tdnode/common';
 import { invalidSetting } from './object-store.ts';
 
 const MAX_FILE_BYTES = 4096;
@@ -33,8 +33,8 @@ async function readKeyFile(file: string): Promise<string> {
     const stats = await fs.stat(file);
     if (stats.isFile() && stats.size <= MAX_FILE_BYTES) return decodeText(await fs.readFile(file));
   } catch (error) {
-    const { syscall, code } = error as NodeJS.ErrnoException;
-    if (syscall !== undefined)
+    const code = systemCodeOf(error);
+    if (code !== undefined)
       throw invalidSetting(`the file of backupKeyFile cannot be read: ${code}`);
     if (!(error instanceof TextEncodingError)) throw error;
   }

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { isMissingFile, isSystemError, withErrorName } from '@tdnode/common';
 import {
   byKey,
   targetError,
@@ -110,7 +111,7 @@ async function syncFolder(folder: string): Promise<void> {
 }
 
 function undefinedIfAbsent(error: unknown): undefined {
-  if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+  if (isMissingFile(error)) return undefined;
   throw error;
 }
 
@@ -119,9 +120,9 @@ async function attempt<T>(action: string, key: string, work: () => Promise<T>): 
   try {
     return await work();
   } catch (error) {
-    const { syscall, code, message } = error as NodeJS.ErrnoException;
-    if (syscall === undefined) throw error;
-    const isAbsent = code === 'ENOENT' && syscall === 'access';
+    if (!isSystemError(error)) throw error;
+    const { syscall, message }: NodeJS.ErrnoException = withErrorName(error);
+    const isAbsent = isMissingFile(error) && syscall === 'access';
     throw targetError(action, key, isAbsent ? 'its folder does not exist' : message.split(',')[0]!);
   }
 }

@@ -1,6 +1,6 @@
 /** Chooses the object store from taos.cfg and the environment. */
 import fs from 'node:fs/promises';
-import type { Config } from '@tdnode/common';
+import { systemCodeOf, type Config } from '@tdnode/common';
 import { readBackupKey } from './backup-key.ts';
 import { EncryptingStore } from './encrypting-store.ts';
 import { FolderStore } from './folder-store.ts';
@@ -60,7 +60,7 @@ async function checkFolder(folder: string): Promise<void> {
     // The final slash makes a plain file fail.
     await fs.access(`${folder}/`, fs.constants.W_OK | fs.constants.X_OK);
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
+    const code = systemCodeOf(error);
     throw invalidSetting(`the folder of backupTarget must exist and be writable (${code})`);
   }
 }

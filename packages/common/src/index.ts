@@ -356,7 +356,18 @@ export { cutText } from './text/cut-text.ts';
 export { parseShallowJson, replaceJsonNumbers } from './text/json-text.ts';
 export { utf8Length } from './text/utf8-length.ts';
 export { exactText } from './text/exact-text.ts';
-export { isOutOfDescriptors, isOutOfSpace } from './disks/disk-errors.ts';
+export {
+  isMissingFile,
+  isOutOfDescriptors,
+  isOutOfSpace,
+  isSystemError,
+  isUnreadable,
+  nameOfErrno,
+  systemCodeOf,
+  withErrorName,
+} from './fs/system-errors.ts';
+export { tryLink } from './fs/try-link.ts';
+export { readVolumeSpace, readVolumeSpaceSync } from './fs/volume-space.ts';
 export { nodeFileLister } from './fs/file-lister.ts';
 export type { FileFacts, FileLister } from './fs/file-lister.ts';
 export { DiskAccount } from './disks/disk-account.ts';
@@ -367,6 +378,7 @@ export type { Reservation } from './disks/reservation.ts';
 export type { LedgerShare } from './disks/disk-ledger.ts';
 export { DiskHealth } from './disks/disk-health.ts';
 export type { DiskState, DiskStatus, SharedDisk } from './disks/disk-health.ts';
+export { LATE_SPACE_PERIOD_MS } from './disks/late-space.ts';
 export { DiskLedger } from './disks/disk-ledger.ts';
 export { filler, largestDraw, openReserve, refillReserve } from './disks/disk-reserve.ts';
 export type { DiskReserve } from './disks/disk-reserve.ts';

@@ -1,4 +1,5 @@
 /** What a shortage of space gives up, and what copies and compactions may take. */
+import { LATE_SPACE_PERIOD_MS } from '@tdnode/common';
 import type { LocalCluster } from '@tdnode/testcluster';
 import { objectsOf, sql } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -73,16 +74,53 @@ test('a shortage gives up the oldest of any kind, and no more than it needs', as
   expect(metrics).toMatch(/tdnode_disk_used_bytes\{folder="\/data",purpose="live".*\} \d{7}\n/u);
 });
 
-test('a compaction may go below the minimum, and costs no drop', async () => {
+/** Drops four databases of 2 MiB, `a` first, and leaves the disk 1 MiB short. */
+async function startShortOnLateDisk(): Promise<LocalCluster> {
   const cluster = await startOnDisks([48], MINIMAL);
-  await createDatabase(cluster.first, 'd');
-  for (const table of ['d.a', 'd.b']) await load(cluster.first, table, 3 * ROWS_PER_MIB);
-  await run(cluster, 'flush database d', 'drop table d.a');
-  leaveFree(cluster.first, MINIMAL_MIB + 1);
-  await run(cluster, 'compact database d');
+  for (const db of ['a', 'b', 'c', 'd']) {
+    await createDatabase(cluster.first, db);
+    await load(cluster.first, `${db}.t`, 2 * ROWS_PER_MIB);
+    await run(cluster, `flush database ${db}`);
+    await run(cluster, `drop database ${db}`);
+  }
+  await untilSpace(cluster, { dropped: 8 });
+  cluster.first.fs.freesLate = true;
+  leaveFree(cluster.first, MINIMAL_MIB - 1);
+  return cluster;
+}
+
+test('a file system that shows freed space late gives up no more than it lacks', async () => {
+  const cluster = await startShortOnLateDisk();
+  await cluster.advance(30_000);
+  expect(await keptNames(cluster)).toEqual(['b', 'c', 'd']);
+  cluster.first.fs.commit();
+  await cluster.advance(3000);
+  // The space that has shown does not count twice.
+  cluster.first.fs.capacity -= 2 * MIB;
   await cluster.advance(SETTLE_MS);
-  expect(await keptNames(cluster)).toEqual(['a']);
+  expect(await keptNames(cluster)).toEqual(['c', 'd']);
 });
+
+test('removed files whose space never shows stop counting as free', async () => {
+  const cluster = await startShortOnLateDisk();
+  await cluster.advance(2 * LATE_SPACE_PERIOD_MS + SETTLE_MS);
+  expect(await keptNames(cluster)).toEqual(['c', 'd']);
+});
+
+test.for([false, true])(
+  'a compaction may go below the minimum, and costs no drop (space shows late: %s)',
+  async (freesLate) => {
+    const cluster = await startOnDisks([48], MINIMAL);
+    await createDatabase(cluster.first, 'd');
+    for (const table of ['d.a', 'd.b']) await load(cluster.first, table, 3 * ROWS_PER_MIB);
+    await run(cluster, 'flush database d', 'drop table d.a');
+    leaveFree(cluster.first, MINIMAL_MIB + 1);
+    cluster.first.fs.freesLate = freesLate;
+    await run(cluster, 'compact database d');
+    await cluster.advance(SETTLE_MS);
+    expect(await keptNames(cluster)).toEqual(['a']);
+  },
+);
 
 test('a copy whose room was taken stops, says so, and ends when there is room', async () => {
   const cluster = await startOnDisks([48]);

@@ -16,4 +16,4 @@ export {
   restSettings,
   subscribeSettings,
 } from './settings/serving.ts';
-export { StartupError, errnoOf, portError, reasonOf, startupMessage } from './startup-error.ts';
+export { StartupError, portError, reasonOf, startupMessage } from './startup-error.ts';

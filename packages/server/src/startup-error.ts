@@ -1,5 +1,11 @@
 /** Turns startup failures into one-line messages for the operator. */
-import { CorruptionError, TaosError, reportIfBug } from '@tdnode/common';
+import {
+  CorruptionError,
+  TaosError,
+  reportIfBug,
+  systemCodeOf,
+  withErrorName,
+} from '@tdnode/common';
 
 /** An expected startup failure. Its message is printed and logged without a stack trace. */
 export class StartupError extends Error {
@@ -19,11 +25,6 @@ export function startupMessage(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
-/** Node's error code (`ENOSPC`, …), if it has one. */
-export function errnoOf(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : '';
-}
-
 const reasons: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
   EPERM: 'permission denied',
@@ -37,18 +38,18 @@ const reasons: Readonly<Record<string, string>> = {
 
 /** Describes a system error in plain words, followed by its code. */
 export function reasonOf(error: unknown): string {
-  const code = errnoOf(error);
-  const words = reasons[code];
+  const code = systemCodeOf(error);
+  const words = reasons[code ?? ''];
   // The numeric uid also works with `chown` on a container's host.
   if (code === 'EACCES') return `${words} (${code}) for user ${process.getuid?.()}`;
   if (words !== undefined) return `${words} (${code})`;
   reportIfBug(error);
-  return error instanceof Error ? error.message : String(error);
+  return error instanceof Error ? withErrorName(error).message : String(error);
 }
 
 /** Creates the error for a port that cannot be opened. */
 export function portError(port: number, purpose: string, error: unknown): StartupError {
-  const code = errnoOf(error);
+  const code = systemCodeOf(error);
   if (code === 'EADDRINUSE') {
     return new StartupError(`port ${port} (${purpose}) is in use by another program`);
   }

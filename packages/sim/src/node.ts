@@ -1,5 +1,13 @@
 import { crc32 } from 'node:zlib';
-import { CorruptionError, TaosError, type Clock, type Random } from '@tdnode/common';
+import {
+  CorruptionError,
+  TaosError,
+  isOutOfSpace,
+  isSystemError,
+  isUnreadable,
+  type Clock,
+  type Random,
+} from '@tdnode/common';
 import {
   ReplicaCore,
   type Config,
@@ -306,7 +314,7 @@ export class SimNode {
     try {
       process.close();
     } catch (error) {
-      const isDisk = error instanceof Error && 'code' in error;
+      const isDisk = isSystemError(error) || error instanceof TaosError;
       if (!isDisk && !(error instanceof CrashError)) throw error;
     }
     if (!this.#faulty.crashed) this.#checkAllClosed();
@@ -424,15 +432,14 @@ export class SimNode {
       work();
     } catch (error) {
       this.#services.trace?.(`${this.id} ${String(error)}`);
-      const code = error instanceof Error && 'code' in error ? error.code : undefined;
       // Unsynced data may be lost after an I/O error.
-      if (code === 'EIO')
+      if (isUnreadable(error))
         this.#end(this.#services.style.durability === 'synced' ? 'power' : 'kill');
       else if (error instanceof CrashError) this.#end('luck');
       else if (this.replica?.isSuperseded === true)
         throw new CheckError(`replica ${this.id}: the others went on without what its files hold`);
       else if (error instanceof CorruptionError) this.#lose();
-      else if (!(error instanceof TaosError) && code !== 'ENOSPC') throw error;
+      else if (!(error instanceof TaosError) && !isOutOfSpace(error)) throw error;
     }
     const misused = this.#disk.misuses[0];
     if (misused !== undefined)

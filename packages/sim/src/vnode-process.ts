@@ -1,6 +1,8 @@
 import {
   CorruptionError,
   SqlType,
+  TaosError,
+  isSystemError,
   silentLogger,
   type FileSystem,
   type Random,
@@ -289,7 +291,7 @@ export class VnodeProcess implements SimProcess {
       work();
     } catch (error) {
       if (error instanceof CrashError) throw error;
-      if (!(error instanceof Error && 'code' in error)) throw error;
+      if (!isSystemError(error) && !(error instanceof TaosError)) throw error;
     }
   }
 

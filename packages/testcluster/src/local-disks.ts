@@ -27,6 +27,7 @@ export function localDisks(
   const fs = watchedFileSystem(withOwnMethods(memory), [disk], MAIN_DISK_THREAD);
   const measure = (): void => {
     disk.setFigures({ totalBytes: Math.min(DISK_BYTES, memory.capacity) });
+    disk.ledger.expire(clock.monotonic());
     diskAccountOf(fs, dataDir).measure();
   };
   measure();
@@ -57,5 +58,7 @@ function withOwnMethods(fs: MemoryFileSystem): FileSystem {
     removeFolder: (path) => fs.removeFolder(path),
     syncFolder: (path) => fs.syncFolder(path),
     freeBytes: () => Math.min(DISK_BYTES, fs.freeBytes()),
+    // Without a capacity, the free space does not depend on the files.
+    ownBytes: (path) => (fs.capacity === Infinity ? 0 : fs.ownBytes(path)),
   };
 }

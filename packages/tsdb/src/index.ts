@@ -30,5 +30,4 @@ export { cursorBytes } from './cursor/scratch.ts';
 export { findRows } from './cursor/find-rows.ts';
 export { duplicatePolicyOf, resolveValue, type DuplicatePolicy } from './cursor/duplicates.ts';
 export type { FoundRows, WantedValues } from './store/row-search.ts';
-export { isIoError } from './manifest/file-set.ts';
 export { NO_SLOT, TidSlots } from './tid-slots.ts';

@@ -78,9 +78,14 @@ export class DiskAccount {
     return Math.min(MAX_HEADROOM_BYTES, this.#gauge.totalBytes() * HEADROOM_SHARE);
   }
 
-  /** The space that would be free without background work, which gives way when it must. */
+  /**
+   * The space that would be free without background work, which gives way when it must. It includes
+   * removed files whose space the file system has yet to show.
+   */
   get settledBytes(): number {
-    return this.#ledger.get('settledBytes');
+    const settled = this.#ledger.get('settledBytes');
+    const limit = this.#ledger.limit.bytes;
+    return limit === Infinity ? settled : Math.min(settled, limit + this.total('written'));
   }
 
   /** The free space below which the disk is short. */
@@ -119,12 +124,28 @@ export class DiskAccount {
     return new LedgerShare(this.#ledger, this.#thread);
   }
 
-  /** Reads the file system's free space, and returns it. */
+  /** Reads the file system's free space, and returns what writes can take of it. */
   measure(): number {
     const note = this.#ledger.beginReading();
     const free = this.#gauge.freeBytes();
     note(free);
-    return free;
+    return Math.min(free, this.#ledger.limit.bytes);
+  }
+
+  /** Runs `remove`, which frees `bytes`, and counts them as free even if the file system does not yet. */
+  countRemoval(bytes: number, remove: () => void): void {
+    if (bytes === 0) return remove();
+    const ledger = this.#ledger;
+    const before = this.#gauge.freeBytes();
+    ledger.lateSpace.noteFree(before);
+    remove();
+    ledger.limit.noteRemoval(bytes);
+    const note = ledger.beginReading();
+    const after = this.#gauge.freeBytes();
+    // The rise is noted first, or it would be taken for the return of this removal's late part.
+    ledger.lateSpace.noteFree(after);
+    if (after < Infinity) ledger.lateSpace.noteRemoval(bytes, after - before);
+    note(after);
   }
 
   shortfall(): number {

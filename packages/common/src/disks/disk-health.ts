@@ -4,7 +4,7 @@ import type { DiskReserve } from './disk-reserve.ts';
 const STATES = ['ok', 'full', 'failed', 'stalled'] as const;
 
 /**
- * - `full`: the disk has no space beyond its reserve.
+ * - `full`: the disk, or the user's quota, has no inode left or no space beyond the reserve.
  * - `failed`: it refuses writes or syncs for another reason.
  * - `stalled`: it has completed no sync for `diskTimeout`.
  */
@@ -121,7 +121,7 @@ export class DiskHealth {
       state,
       reason: state === 'ok' ? '' : this.#reason.toString().replaceAll('\0', ''),
       totalBytes: this.totalBytes,
-      freeBytes: this.#figures[Figure.freeBytes]!,
+      freeBytes: Math.min(this.#figures[Figure.freeBytes]!, this.ledger.limit.bytes),
       device: this.#figures[Figure.device]!,
       probeMs: this.#figures[Figure.probeMs]!,
       stuckMs: this.#figures[Figure.stuckMs]!,
@@ -131,7 +131,10 @@ export class DiskHealth {
     };
   }
 
+  /** A full disk has no free space, whatever its file system reports. */
   setState(state: DiskState, reason = ''): void {
+    if (state === 'full') this.ledger.limit.noteRefusal();
+    else if (this.state === 'full') this.ledger.limit.lift();
     this.#setReason(reason);
     Atomics.store(this.#cells, Cell.state, STATES.indexOf(state));
   }
@@ -140,7 +143,9 @@ export class DiskHealth {
   markFull(reason: string): void {
     const ok = STATES.indexOf('ok');
     const before = Atomics.compareExchange(this.#cells, Cell.state, ok, STATES.indexOf('full'));
-    if (before === ok) this.#setReason(reason);
+    if (before !== ok) return;
+    this.#setReason(reason);
+    this.ledger.limit.noteRefusal();
   }
 
   setFigures(figures: Partial<DiskFigures>): void {

@@ -1,3 +1,6 @@
+import { LateSpace } from './late-space.ts';
+import { SpaceLimit } from './space-limit.ts';
+
 /**
  * The bytes that each thread enters:
  * - `promised`: reserved by background work, and not written yet.
@@ -27,24 +30,32 @@ const FIGURES = ['number', 'minimalFreeBytes', 'settledBytes', 'horizon'] as con
 type Figure = (typeof FIGURES)[number];
 
 const CELL_BYTES = 8;
+const LATE_SPACE_AT = FIGURES.length * CELL_BYTES;
+const LIMIT_AT = LATE_SPACE_AT + LateSpace.BYTES;
+const ENTRIES_AT = LIMIT_AT + SpaceLimit.BYTES;
 
 /** The figures of a `DiskAccount`, in memory that all threads share. */
 export class DiskLedger {
+  readonly lateSpace: LateSpace;
+  readonly limit: SpaceLimit;
   readonly #figures: Float64Array;
   readonly #entries: BigInt64Array;
 
   static allocate(threads: number, diskNumber = 0): SharedArrayBuffer {
-    const buffer = new SharedArrayBuffer((FIGURES.length + threads * ENTRIES.length) * CELL_BYTES);
+    const buffer = new SharedArrayBuffer(ENTRIES_AT + threads * ENTRIES.length * CELL_BYTES);
     const ledger = new DiskLedger(buffer);
     ledger.set('number', diskNumber);
     ledger.set('settledBytes', Infinity);
     ledger.set('horizon', Infinity);
+    ledger.limit.lift();
     return buffer;
   }
 
   constructor(buffer: SharedArrayBuffer) {
     this.#figures = new Float64Array(buffer, 0, FIGURES.length);
-    this.#entries = new BigInt64Array(buffer, FIGURES.length * CELL_BYTES);
+    this.lateSpace = new LateSpace(buffer, LATE_SPACE_AT);
+    this.limit = new SpaceLimit(buffer, LIMIT_AT);
+    this.#entries = new BigInt64Array(buffer, ENTRIES_AT);
   }
 
   get(figure: Figure): number {
@@ -77,8 +88,17 @@ export class DiskLedger {
    */
   beginReading(): (freeBytes: number) => void {
     const before = this.total('written');
-    return (freeBytes) =>
-      this.set('settledBytes', freeBytes + Math.max(before, this.total('written')));
+    return (freeBytes) => {
+      this.lateSpace.noteFree(freeBytes);
+      const written = Math.max(before, this.total('written'));
+      this.set('settledBytes', freeBytes + this.lateSpace.bytes + written);
+    };
+  }
+
+  /** Ends the corrections of the free space that are too old. The disk's watchdog calls this. */
+  expire(nowMs: number): void {
+    this.lateSpace.expire(nowMs);
+    this.limit.expire(nowMs);
   }
 }
 

@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks';
+import { isDiskFault, isOutOfSpace, isOverQuota, withErrorName } from '../fs/system-errors.ts';
 import type { FileHandle, FileSystem } from '../fs/file-system.ts';
 import { DiskAccount } from './disk-account.ts';
-import { isDiskFault, isOutOfSpace } from './disk-errors.ts';
 import type { DiskHealth } from './disk-health.ts';
 import { drawOnReserve, largestDraw } from './disk-reserve.ts';
 
@@ -19,8 +19,8 @@ const WAL_SUFFIX = '.log';
 
 /**
  * Wraps one thread's file system. Calls below a data folder are reported to its `DiskHealth`: their
- * errors, the duration of syncs, and whether one is in progress. On a full disk, WAL appends and
- * small files draw on the disk's reserve.
+ * errors, the duration of syncs, and whether one is in progress. Removals are entered in the disk's
+ * account. On a full disk, WAL appends and small files draw on the disk's reserve.
  */
 export function watchedFileSystem(
   fs: FileSystem,
@@ -38,6 +38,12 @@ export function watchedFileSystem(
     return disk === undefined ? call() : disk.run(call, neededBytes);
   }
 
+  function remove(path: string, call: () => void): void {
+    const disk = find(path);
+    if (disk === undefined) return call();
+    disk.account.countRemoval(fs.ownBytes?.(path) ?? 0, call);
+  }
+
   return {
     ...fs,
     diskOf: (path) => find(path)?.health,
@@ -52,9 +58,10 @@ export function watchedFileSystem(
     list: (path) => run(path, () => fs.list(path)),
     makeFolder: (path) => run(path, () => fs.makeFolder(path), ENTRY_BYTES),
     rename: (from, to) => run(to, () => fs.rename(from, to), ENTRY_BYTES),
-    unlink: (path) => run(path, () => fs.unlink(path)),
+    unlink: (path) => remove(path, () => run(path, () => fs.unlink(path))),
     syncFolder: (path) => run(path, () => fs.syncFolder(path)),
-    // `removeFolder` is not watched: it is many system calls, and may rightly take minutes.
+    // It is not watched: it is many system calls, and may rightly take minutes.
+    removeFolder: (path) => remove(path, () => fs.removeFolder(path)),
   };
 }
 
@@ -95,12 +102,19 @@ class DiskCalls {
       try {
         return call();
       } catch (error) {
-        if (draws === 0 && isDiskFault(error)) this.health.countError();
+        withErrorName(error);
+        if (draws === 0) this.noteError(error);
         if (draws === MAX_DRAWS || !this.#makeRoom(error, neededBytes)) throw error;
       } finally {
         this.health.markCall(this.#thread, 0);
       }
     }
+  }
+
+  noteError(error: unknown): void {
+    if (isDiskFault(error)) this.health.countError();
+    // The refusal of a large file leaves the disk `ok`, and nothing else would show how little is left.
+    if (isOverQuota(error)) this.health.ledger.limit.noteRefusal();
   }
 
   #makeRoom(error: unknown, neededBytes: number): boolean {
@@ -167,8 +181,8 @@ class WatchedHandle implements FileHandle {
     const began = performance.now();
     this.#handle.syncLater!((error) => {
       if (error === undefined) health.countSync(performance.now() - began);
-      else health.countError();
-      done(error);
+      else this.#disk.noteError(error);
+      done(withErrorName(error));
     });
   }
 

@@ -35,7 +35,7 @@ export type OpenMode = 'read' | 'write' | 'create';
 /**
  * The injectable interface for all file access. The real one is `nodeFileSystem`; tests use fakes
  * that fail, tear writes and lose unsynced data. Calls are synchronous, since an engine owns its
- * thread, and throw errors with a Node.js `code` (`ENOSPC`, `EIO`, `ENOENT`).
+ * thread, and throw system errors, which `system-errors.ts` classifies.
  *
  * A crash preserves only the bytes written before a file's last `sync`, and the names created
  * before their directory's last `syncFolder`.
@@ -56,10 +56,7 @@ export interface FileSystem {
   /** Atomic within a file system; replaces `to`. */
   rename(from: string, to: string): void;
   unlink(path: string): void;
-  /**
-   * Creates a hard link; `to` must not exist. Absent, or throws EPERM or ENOTSUP, if the file
-   * system has no hard links.
-   */
+  /** Creates a hard link; `to` must not exist. Not every file system can, so callers use `tryLink`. */
   link?(from: string, to: string): void;
   /** Removes a folder recursively; a missing one is not an error. */
   removeFolder(path: string): void;
@@ -67,6 +64,8 @@ export interface FileSystem {
   syncFolder(path: string): void;
   /** Returns the bytes available on the folder's file system. If absent, space is not tracked. */
   freeBytes?(path: string): number;
+  /** Returns the bytes that the removal of a file or folder frees: 0 if it is missing, and none for files with links elsewhere. */
+  ownBytes?(path: string): number;
   /** The data disk that holds a path. If absent, no disk is watched. */
   diskOf?(path: string): DiskHealth | undefined;
   /** That disk's account. Callers use `diskAccountOf`. */

@@ -1,11 +1,15 @@
 /** Implements `FileSystem` with the synchronous calls of `node:fs`. */
 import * as fs from 'node:fs';
 import type { FileHandle, FileSystem, OpenMode } from './file-system.ts';
+import { readVolumeSpaceSync } from './volume-space.ts';
 
 const flags: { readonly [M in OpenMode]: string } = { read: 'r', write: 'r+', create: 'w+' };
 
 /** The maximum number of parts per writev call (IOV_MAX on Linux). */
 const PARTS_PER_CALL = 1024;
+
+/** The unit of `blocks` in the result of `stat`. */
+const STAT_BLOCK_BYTES = 512;
 
 class NodeFileHandle implements FileHandle {
   readonly #path: string;
@@ -128,6 +132,25 @@ function failureOf(action: () => void): Error | undefined {
   }
 }
 
+function ownBytes(root: string): number {
+  const namesByInode = new Map<number, number>();
+  const paths = [root];
+  let bytes = 0;
+  for (const path of paths) {
+    const stats = fs.lstatSync(path, { throwIfNoEntry: false });
+    if (stats === undefined) continue;
+    if (stats.isDirectory()) {
+      for (const name of fs.readdirSync(path)) paths.push(`${path}/${name}`);
+      continue;
+    }
+    const names = (namesByInode.get(stats.ino) ?? 0) + 1;
+    namesByInode.set(stats.ino, names);
+    // A file counts at its last name. If that never comes, it has a link elsewhere.
+    if (names === stats.nlink) bytes += stats.blocks * STAT_BLOCK_BYTES;
+  }
+  return bytes;
+}
+
 /** The real file system. Only programs and engine threads use it directly. */
 export const nodeFileSystem: FileSystem = {
   open: (path, mode, permissions) =>
@@ -140,10 +163,8 @@ export const nodeFileSystem: FileSystem = {
   unlink: (path) => fs.unlinkSync(path),
   link: (from, to) => fs.linkSync(from, to),
   removeFolder: (path) => fs.rmSync(path, { recursive: true, force: true }),
-  freeBytes: (path) => {
-    const { bavail, bsize } = fs.statfsSync(path);
-    return bavail * bsize;
-  },
+  freeBytes: (path) => readVolumeSpaceSync(path).freeBytes,
+  ownBytes,
   syncFolder: (path) => {
     const fd = fs.openSync(path, 'r');
     try {

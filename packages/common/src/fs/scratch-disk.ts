@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { withErrorName } from './system-errors.ts';
 import type { Account } from '../accounts/account.ts';
 import type { Claim } from '../accounts/claim.ts';
 import { ErrorCode } from '../errors/codes.ts';
@@ -105,7 +106,10 @@ class UnlinkedFile implements ScratchFile {
   }
 
   close(): void {
+    const { fs, folder } = this.#disk;
     this.#handle.close();
+    // If this file has exhausted a quota, the disk must not count as short because of it.
+    fs.diskOf?.(folder)?.ledger.limit.noteRemoval(this.#claim.bytes);
     this.#claim.set(0);
   }
 }
@@ -127,7 +131,10 @@ function withDiskErrors<T>(folder: string, action: () => T): T {
   try {
     return action();
   } catch (cause) {
-    throw spillError(`writing to ${folder} failed: ${(cause as Error).message}`, cause);
+    throw spillError(
+      `writing to ${folder} failed: ${withErrorName(cause as Error).message}`,
+      cause,
+    );
   }
 }
 

@@ -1,3 +1,4 @@
+import { isSystemError } from './system-errors.ts';
 import type { Clock } from '../clock/clock.ts';
 import type { Logger } from '../log/logger.ts';
 import type { FileSystem } from './file-system.ts';
@@ -80,7 +81,7 @@ export class Trash {
       this.#scannedAt = now;
       this.#scan(now, elapsedMs);
     } catch (error) {
-      if (!(error instanceof Error) || !('code' in error)) throw error;
+      if (!isSystemError(error)) throw error;
       this.#scannedAt = now;
       this.#askAt = now + SCAN_MS;
       logger.warn('TDB', `cleanup of ${folder} failed, retrying in a minute: ${error.message}`);

@@ -2,6 +2,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
+import { readVolumeSpaceSync } from '../fs/volume-space.ts';
 import type { Clock } from '../clock/clock.ts';
 
 /** The location, rotation and buffering of the log files. */
@@ -179,8 +180,8 @@ export class LogFiles {
     const now = this.#options.clock.monotonic();
     if (now - this.#spaceCheckedAt < SPACE_CHECK_MS) return this.#hasSpace;
     this.#spaceCheckedAt = now;
-    const { bavail, bsize } = fs.statfsSync(this.#options.folder);
-    this.#hasSpace = bavail * bsize >= this.#options.minimalFreeBytes;
+    const { freeBytes } = readVolumeSpaceSync(this.#options.folder);
+    this.#hasSpace = freeBytes >= this.#options.minimalFreeBytes;
     return this.#hasSpace;
   }
 }

@@ -5,6 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import { systemCodeOf } from '../fs/system-errors.ts';
 
 /** Returns the text of a kernel file, or undefined if the system does not provide it. */
 export type ReadKernelFile = (file: string) => string | undefined;
@@ -55,7 +56,7 @@ export function readKernelFile(file: string): string | undefined {
   try {
     return readFileSync(file, 'utf8');
   } catch (error) {
-    if (error instanceof Error && 'code' in error && UNAVAILABLE.has(error.code)) return undefined;
+    if (UNAVAILABLE.has(systemCodeOf(error))) return undefined;
     throw error;
   }
 }

@@ -3,6 +3,7 @@
  * gets these amounts from here, never from `node:os`.
  */
 import os from 'node:os';
+import { isMissingFile } from '../fs/system-errors.ts';
 import { Cgroup, readKernelFile } from './cgroup.ts';
 
 /** What the operating system reports about the whole host. */
@@ -109,7 +110,7 @@ export function residentBytes(): number | undefined {
   try {
     return process.memoryUsage.rss();
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    if (isMissingFile(error)) return undefined;
     throw error;
   }
 }

@@ -3,6 +3,7 @@ import {
   TaosError,
   errorMessageOf,
   listenAddress,
+  systemCodeOf,
   systemRandom,
   systemClock,
   type Clock,
@@ -278,7 +279,7 @@ export class ReplicationNetwork {
       this.updatePeers();
       this.#options.onReachability();
     } catch (error) {
-      const isTaken = (error as { readonly code?: unknown }).code === 'EADDRINUSE';
+      const isTaken = systemCodeOf(error) === 'EADDRINUSE';
       const what = isTaken ? 'is in use by another program' : `cannot be opened: ${String(error)}`;
       const again = `retrying every ${RETRY_MS / 1000} s`;
       logger.error('SYN', `port ${port} (replication) ${what}; ${again}`);

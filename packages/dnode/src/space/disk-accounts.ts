@@ -1,4 +1,5 @@
 import {
+  LATE_SPACE_PERIOD_MS,
   diskAccountOf,
   type DiskAccount,
   type DiskHealth,
@@ -41,6 +42,8 @@ interface Device {
   /** The free space at the last report, and how often it has risen. */
   freeMib: number;
   rises: number;
+  /** When the queries' files last had the size that is entered as `lent`, in monotonic ms. */
+  lentAt: number;
 }
 
 /** The main thread's part in the disks' accounts: it sums them up, and passes on the mnode's decisions. It never waits for a disk. */
@@ -66,6 +69,7 @@ export class DiskAccounts {
         share: account.newShare(),
         freeMib: 0,
         rises: 0,
+        lentAt: -Infinity,
         surveyor: new Surveyor(options, folders),
         reserveBytes: folders.reduce((sum, one) => sum + (one.shared.reserve?.bytes ?? 0), 0),
       });
@@ -107,6 +111,15 @@ export class DiskAccounts {
     }
   }
 
+  /** Closed files count as lent for a while longer, because the file system may show their space late. */
+  #enterLent(device: Device, temporaryBytes: number): void {
+    const now = this.#options.clock.monotonic();
+    const hasShrunk = temporaryBytes < device.share.get('lent');
+    if (hasShrunk && now - device.lentAt < LATE_SPACE_PERIOD_MS) return;
+    device.share.set('lent', temporaryBytes);
+    device.lentAt = now;
+  }
+
   #reportOf(device: Device, vnodes: readonly VnodeReport[]): AccountReport {
     const { account, share, surveyor } = device;
     const use = Object.fromEntries(PURPOSES.map((one) => [one, 0])) as Record<
@@ -130,7 +143,7 @@ export class DiskAccounts {
     use.temporary = account.number === 0 ? Math.ceil(this.#options.temporaryBytes()) : 0;
     use.reserve = device.reserveBytes;
 
-    share.set('lent', use.temporary);
+    this.#enterLent(device, use.temporary);
     share.set('kept', (survey.use.dropped ?? 0) + (survey.use.expired ?? 0));
     return {
       use,

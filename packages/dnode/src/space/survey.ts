@@ -1,5 +1,5 @@
 /** Measures the files of a data folder that no open vnode reports. */
-import type { FileFacts, FileLister } from '@tdnode/common';
+import { isMissingFile, type FileFacts, type FileLister } from '@tdnode/common';
 import type { DiskUse } from '@tdnode/contracts';
 
 type Purpose = keyof DiskUse;
@@ -69,7 +69,7 @@ async function unlessGone<T>(call: Promise<T>): Promise<T | undefined> {
   try {
     return await call;
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    if (isMissingFile(error)) return undefined;
     throw error;
   }
 }

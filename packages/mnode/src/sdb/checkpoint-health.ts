@@ -2,7 +2,14 @@
  * Detects corruption of the checkpoint on disk. The state in memory is intact, so the remedy is to
  * write a new one.
  */
-import { CorruptionError, type Clock, type FileSystem, type Logger } from '@tdnode/common';
+import {
+  CorruptionError,
+  isMissingFile,
+  isUnreadable,
+  type Clock,
+  type FileSystem,
+  type Logger,
+} from '@tdnode/common';
 import { CHECKPOINT_FILE, verifiedBody } from './checkpoint.ts';
 
 /** Minimum interval between background checks. */
@@ -58,8 +65,8 @@ export class CheckpointHealth {
       this.#dueAt += bytes.length / SCRUB_RATE;
       return bytes;
     } catch (error) {
-      const code = error instanceof Error && 'code' in error ? error.code : undefined;
-      if (!(error instanceof CorruptionError) && code !== 'EIO' && code !== 'ENOENT') throw error;
+      const isLost = isUnreadable(error) || isMissingFile(error);
+      if (!(error instanceof CorruptionError) && !isLost) throw error;
       this.#isCorrupt = true;
       logger.error('SDB', `corrupt checkpoint ${path}, rewriting it from memory: ${String(error)}`);
       return undefined;

@@ -4,6 +4,7 @@ import { decode, encode } from '@tdnode/codec';
 import {
   ErrorCode,
   TaosError,
+  systemCodeOf,
   threadWatch,
   describeUnexpected,
   type Clock,
@@ -368,7 +369,7 @@ async function listenWithIpv4Fallback(
   try {
     await listen(host ?? '::');
   } catch (error) {
-    const code = (error as { code?: unknown }).code;
+    const code = systemCodeOf(error);
     if (host !== undefined || (code !== 'EAFNOSUPPORT' && code !== 'EADDRNOTAVAIL')) throw error;
     await listen('0.0.0.0');
   }

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import type { FileHandle } from '@tdnode/common';
+import { isUnreadable, type FileHandle } from '@tdnode/common';
 import type { SnapshotFile } from '../driver/state-machine.ts';
 
 const READ_BYTES = 1024 * 1024;
@@ -49,7 +49,7 @@ export class KeptFileCheck {
     try {
       return this.#handle.read(into, this.#at);
     } catch (error) {
-      if (error instanceof Error && 'code' in error && error.code === 'EIO') return 0;
+      if (isUnreadable(error)) return 0;
       throw error;
     }
   }

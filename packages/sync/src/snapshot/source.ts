@@ -1,4 +1,4 @@
-import { CorruptionError } from '@tdnode/common';
+import { CorruptionError, isSystemError } from '@tdnode/common';
 import type { ReplicaId } from '../core/types.ts';
 import type { SnapshotMeta } from '../driver/replica-state.ts';
 import type { SnapshotSource } from '../driver/state-machine.ts';
@@ -147,7 +147,7 @@ export class FileSource {
       return read();
     } catch (error) {
       if (error instanceof CorruptionError) this.corruptFile = this.#snapshot.files[file]!.name;
-      else if (!(error instanceof Error) || !('code' in error)) throw error;
+      else if (!isSystemError(error)) throw error;
       this.#hasReadFailed = true;
       this.#waiting = [];
       return undefined;

@@ -1,6 +1,7 @@
 import { crc32 } from 'node:zlib';
 import {
   diskAccountOf,
+  tryLink,
   type DiskWork,
   type FileHandle,
   type FileSystem,
@@ -168,11 +169,7 @@ export class Staging {
     const fs = this.#fs;
     for (const file of kept) {
       if (fs.exists(this.#path(file)) || fs.exists(`${this.#path(file)}.kept`)) continue;
-      try {
-        fs.link?.(file.path, `${this.#path(file)}.kept`);
-      } catch (error) {
-        if (!(error instanceof Error) || !('code' in error)) throw error;
-      }
+      tryLink(fs, file.path, `${this.#path(file)}.kept`);
     }
   }
 

@@ -1,4 +1,5 @@
 import fs from 'node:fs';
+import { isMissingFile } from '@tdnode/common';
 
 /** Maximum number of entries. */
 export const MAX_HISTORY = 1000;
@@ -68,7 +69,7 @@ function readEntries(file: string): string[] {
     const lines = fs.readFileSync(file, 'utf8').split('\n');
     return lines.filter((line) => line !== '');
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    if (isMissingFile(error)) return [];
     throw error;
   }
 }

@@ -5,6 +5,7 @@ import path from 'node:path';
 import {
   describeProblem,
   isEveryAddress,
+  isMissingFile,
   parseConfig,
   readHostDefaults,
   timeZone,
@@ -77,8 +78,7 @@ function bytesOf(file: string, isNamed: boolean): Uint8Array {
   try {
     return fs.readFileSync(file);
   } catch (error) {
-    const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
-    if (isMissing && !isNamed) return new Uint8Array(0);
+    if (isMissingFile(error) && !isNamed) return new Uint8Array(0);
     throw new SettingsError(`${file} cannot be read: ${(error as Error).message}`);
   }
 }

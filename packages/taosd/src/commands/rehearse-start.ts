@@ -4,6 +4,7 @@ import {
   listenAddress,
   silentLogger,
   systemClock,
+  systemCodeOf,
   type Config,
   type Finding,
 } from '@tdnode/common';
@@ -16,7 +17,6 @@ import {
   REST_OFFSET,
   restSettings,
   StartupError,
-  errnoOf,
   reasonOf,
   startupMessage,
 } from '@tdnode/server';
@@ -60,7 +60,7 @@ function checkOwnFolder(parameter: 'logDir' | 'dataDir', config: Config, warn: W
   try {
     requireWritable(parameter, config[parameter]);
   } catch (error) {
-    if (!(error instanceof StartupError) || errnoOf(error.cause) !== 'EACCES') throw error;
+    if (!(error instanceof StartupError) || systemCodeOf(error.cause) !== 'EACCES') throw error;
     // These folders belong to the service's user, who is seldom the one that runs the check.
     warn(`${error.message}; taosd does not start as this user`);
   }

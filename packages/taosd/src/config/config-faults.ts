@@ -8,7 +8,7 @@ import { checkTarget } from '@tdnode/backup-store';
 import { ReloadableRemotes, errorMessageOf, parameters, type Config } from '@tdnode/common';
 import { mnodeConfig } from '@tdnode/dnode';
 import { newOptions } from '@tdnode/mnode';
-import { StartupError, errnoOf } from '@tdnode/server';
+import { StartupError } from '@tdnode/server';
 import { requireWritable } from '../host/startup-checks.ts';
 
 /** The `role` of a dnode that never has an mnode, and so runs no backup. */
@@ -62,7 +62,7 @@ export function remoteFaults(remotes: ReloadableRemotes): string[] {
       load();
     } catch (error) {
       // Only the code is quoted: a key may have been written in place of its file's name.
-      faults.push(`${subject} cannot be loaded (${errnoOf(error)})`);
+      faults.push(`${subject} cannot be loaded (${(error as NodeJS.ErrnoException).code})`);
     }
   };
   for (const parameter of ['mqttBroker', 'pipeTarget'] as const) {

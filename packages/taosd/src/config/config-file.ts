@@ -1,9 +1,9 @@
 /** Locates and reads taos.cfg. The parser is in `@tdnode/common`. */
 import fs from 'node:fs';
 import path from 'node:path';
-import { parseConfig, readHostDefaults } from '@tdnode/common';
+import { isMissingFile, parseConfig, readHostDefaults } from '@tdnode/common';
 import type { Config, ConfigEntry, ConfigProblem, DataDirLine } from '@tdnode/common';
-import { StartupError, errnoOf, reasonOf } from '@tdnode/server';
+import { StartupError, reasonOf } from '@tdnode/server';
 import { withUserFolders } from './unconfigured.ts';
 
 /** A configuration, with the problems found in its file. */
@@ -43,8 +43,8 @@ function bytesOf(file: string, isExplicit: boolean): Uint8Array | undefined {
   try {
     return fs.readFileSync(file);
   } catch (error) {
-    if (!isExplicit && errnoOf(error) === 'ENOENT') return undefined;
-    const why = errnoOf(error) === 'ENOENT' ? 'it does not exist' : reasonOf(error);
+    if (!isExplicit && isMissingFile(error)) return undefined;
+    const why = isMissingFile(error) ? 'it does not exist' : reasonOf(error);
     throw new StartupError(`the configuration file ${file} cannot be read: ${why}`);
   }
 }

@@ -2,8 +2,7 @@
 import fs from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
-import { releaseName, type Config } from '@tdnode/common';
-import { errnoOf } from '@tdnode/server';
+import { isMissingFile, releaseName, type Config } from '@tdnode/common';
 
 const REST_PORT_OFFSET = 11;
 
@@ -13,7 +12,7 @@ function isWritable(folder: string): boolean {
     fs.accessSync(folder, fs.constants.W_OK | fs.constants.X_OK);
     return true;
   } catch (error) {
-    return errnoOf(error) === 'ENOENT' && isWritable(path.dirname(folder));
+    return isMissingFile(error) && isWritable(path.dirname(folder));
   }
 }
 

@@ -7,8 +7,8 @@
  */
 import fs from 'node:fs';
 import path from 'node:path';
-import { readKernelFile } from '@tdnode/common';
-import { errnoOf, reasonOf, StartupError } from '@tdnode/server';
+import { isMissingFile, readKernelFile, systemCodeOf } from '@tdnode/common';
+import { reasonOf, StartupError } from '@tdnode/server';
 import { lockFile } from './file-lock.ts';
 
 const OWNER_ONLY = 0o600;
@@ -97,7 +97,7 @@ function readHolder(file: string): Holder | undefined {
   try {
     text = fs.readFileSync(file, 'utf8');
   } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return undefined;
+    if (isMissingFile(error)) return undefined;
     throw error;
   }
   const [pid = '', startTime = '', mark] = text.trim().split(' ');
@@ -110,7 +110,7 @@ function processExists(pid: number): boolean {
   try {
     return process.kill(pid, 0);
   } catch (error) {
-    return errnoOf(error) === 'EPERM'; // it is another user's
+    return systemCodeOf(error) === 'EPERM'; // it is another user's
   }
 }
 

@@ -1,9 +1,9 @@
 /** The files that tie the data folders of a dnode together (format: docs/internals/formats/dnode.md). */
 import fs from 'node:fs';
 import path from 'node:path';
-import { nodeFileSystem, replaceFile } from '@tdnode/common';
+import { isMissingFile, nodeFileSystem, replaceFile } from '@tdnode/common';
 import type { DnodeIdentity } from '@tdnode/dnode';
-import { errnoOf, reasonOf, StartupError } from '@tdnode/server';
+import { reasonOf, StartupError } from '@tdnode/server';
 
 const IDENTITY = 'dnodeCfg.json';
 /** In a secondary folder: a copy of the identity. */
@@ -107,7 +107,7 @@ function unlessMissing<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return undefined;
+    if (isMissingFile(error)) return undefined;
     throw error;
   }
 }

@@ -5,6 +5,7 @@
 import { spawnSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { constants } from 'node:os';
+import { nameOfErrno } from '@tdnode/common';
 import type Koffi from 'koffi';
 
 /** The same values on Linux, macOS and the BSDs. */
@@ -41,8 +42,7 @@ function lockByAddon(descriptor: number): LockOutcome {
   if (flock(descriptor, LOCK_EX | LOCK_NB) === 0) return 'locked';
   const errno = koffi.errno();
   if (errno === constants.errno.EWOULDBLOCK) return 'busy';
-  const [name] = Object.entries(constants.errno).find(([, value]) => value === errno) ?? [];
-  throw new Error(`its file system refuses locks (${name ?? errno})`);
+  throw new Error(`its file system refuses locks (${nameOfErrno(errno) ?? errno})`);
 }
 
 function loadAddon(): typeof Koffi {

@@ -1,8 +1,8 @@
 /** Finds out who can reach the addresses on which this dnode listens. */
 import { once } from 'node:events';
 import { createServer, isIPv4, type AddressInfo } from 'node:net';
-import { listenAddress, type Config } from '@tdnode/common';
-import { StartupError, errnoOf, reasonOf } from '@tdnode/server';
+import { listenAddress, systemCodeOf, type Config } from '@tdnode/common';
+import { StartupError, reasonOf } from '@tdnode/server';
 import { isLoopback, resolveFqdn } from './startup-checks.ts';
 
 const EVERY_ADDRESS = '::';
@@ -51,7 +51,7 @@ async function boundAddress(parameter: string, host: string): Promise<string> {
 }
 
 function causeOf(error: unknown): string {
-  const code = errnoOf(error);
+  const code = systemCodeOf(error);
   if (code === 'EADDRNOTAVAIL') return 'it is not an address of this host';
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return `the name does not resolve (${code})`;
   return reasonOf(error);

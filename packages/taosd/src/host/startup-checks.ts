@@ -3,9 +3,9 @@ import { lookup } from 'node:dns/promises';
 import fs from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import path from 'node:path';
-import type { Config, Logger } from '@tdnode/common';
+import { systemCodeOf, type Config, type Logger } from '@tdnode/common';
 import { openFilesMax } from '@tdnode/rpc';
-import { restConnections, StartupError, errnoOf, reasonOf } from '@tdnode/server';
+import { restConnections, StartupError, reasonOf } from '@tdnode/server';
 
 /** Large enough to detect a full disk, on which an empty file could still be created. */
 const PROBE_BYTES = 64 * 1024;
@@ -80,13 +80,13 @@ export async function resolveFqdn(fqdn: string): Promise<string[]> {
   try {
     return (await lookup(fqdn, { all: true })).map(({ address }) => address);
   } catch (error) {
-    if (errnoOf(error) === 'EAI_AGAIN') {
+    if (systemCodeOf(error) === 'EAI_AGAIN') {
       throw new StartupError(
         `fqdn ${fqdn} is not in /etc/hosts, and no name server answers (EAI_AGAIN): add the name to /etc/hosts, or check /etc/resolv.conf and the network`,
       );
     }
     throw new StartupError(
-      `fqdn ${fqdn} does not resolve on this host (${errnoOf(error)}): set fqdn in taos.cfg, or add the name to /etc/hosts or DNS`,
+      `fqdn ${fqdn} does not resolve on this host (${systemCodeOf(error)}): set fqdn in taos.cfg, or add the name to /etc/hosts or DNS`,
     );
   }
 }

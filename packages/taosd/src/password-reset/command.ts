@@ -1,8 +1,8 @@
 /** `taosd --reset-root-password`: the owner of a stopped dnode's data folder requests a new password for root. */
 import { statSync } from 'node:fs';
-import { nodeFileSystem } from '@tdnode/common';
+import { isMissingFile, nodeFileSystem } from '@tdnode/common';
 import { hashPassword, passwordProblem } from '@tdnode/mnode';
-import { errnoOf, reasonOf, StartupError, writeResetRequest } from '@tdnode/server';
+import { reasonOf, StartupError, writeResetRequest } from '@tdnode/server';
 import { lockDataDir } from '../disks/data-lock.ts';
 import { readNewPassword } from './read-password.ts';
 
@@ -37,7 +37,7 @@ function requireOwnDnode(dataDir: string): void {
     owner = statSync(dataDir).uid;
     statSync(`${dataDir}/dnode/dnodeCfg.json`);
   } catch (error) {
-    const cause = errnoOf(error) === 'ENOENT' ? 'it holds no dnode of a cluster' : reasonOf(error);
+    const cause = isMissingFile(error) ? 'it holds no dnode of a cluster' : reasonOf(error);
     throw new StartupError(`cannot reset root's password in dataDir ${dataDir}: ${cause}`);
   }
   if ((process.getuid?.() ?? owner) !== owner)

@@ -1,4 +1,10 @@
-import { isOutOfDescriptors, isOutOfSpace, type DiskHealth, type DiskState } from '@tdnode/common';
+import {
+  isOutOfDescriptors,
+  isOutOfSpace,
+  withErrorName,
+  type DiskHealth,
+  type DiskState,
+} from '@tdnode/common';
 
 /** The interval of `DiskWatchdog.tick`. */
 export const WATCHDOG_TICK_MS = 500;
@@ -46,6 +52,7 @@ export class DiskWatchdog {
     const { disk, stallMs } = this.#options;
     const { syncs, errors, state } = disk.status();
     this.#nowMs += WATCHDOG_TICK_MS;
+    disk.ledger.expire(this.#nowMs);
     if (!this.#isProbing || syncs > this.#seenSyncs) this.#progressMs = this.#nowMs;
     this.#seenSyncs = syncs;
 
@@ -81,7 +88,7 @@ export class DiskWatchdog {
       // A write that has found the disk full since the probe began is the newer evidence.
       if (!wasOk) this.#markWorking('ok', '');
     } catch (error) {
-      this.#onProbeFailed(error as Error);
+      this.#onProbeFailed(withErrorName(error as Error));
     }
     this.#isProbing = false;
     this.#reportChange();

@@ -1,23 +1,33 @@
-import { open, statfs } from 'node:fs/promises';
-import { filler, largestDraw, refillReserve, type DiskHealth } from '@tdnode/common';
+import { open, unlink, writeFile } from 'node:fs/promises';
+import {
+  filler,
+  largestDraw,
+  readVolumeSpace,
+  refillReserve,
+  type DiskHealth,
+} from '@tdnode/common';
 
 const PROBE_BYTES = 4096;
+/** The files that a full disk must have inodes for. A flush creates several. */
+const SPARE_FILES = 16;
 
 /**
- * Measures a disk's space, refills its reserve, and writes and syncs `dnode/probe`. Rejects with the
- * disk's error. The file is empty between probes, so that each needs new space. Its folder is not
- * created, so the probe also fails if the disk has been unmounted.
+ * Measures a disk's space, refills its reserve, creates a file, and writes and syncs `dnode/probe`.
+ * Rejects with the disk's error. That file is empty between probes, so that each needs new space. Its
+ * folder is not created, so the probe also fails if the disk has been unmounted.
  */
 export async function probeDisk(disk: DiskHealth): Promise<void> {
   const { folder, reserve } = disk.shared;
   const noteFree = disk.ledger.beginReading();
-  const { blocks, bavail, bsize } = await statfs(folder);
-  noteFree(bavail * bsize);
-  disk.setFigures({ totalBytes: blocks * bsize, freeBytes: bavail * bsize });
+  const space = await readVolumeSpace(folder);
+  noteFree(space.freeBytes);
+  disk.setFigures(space);
   if (reserve !== undefined) await refillReserve(reserve);
 
   // A full disk needs some room to spare, or the next write would fill it again.
-  const spareBytes = disk.state === 'full' && reserve !== undefined ? largestDraw(reserve) : 0;
+  const isFull = disk.state === 'full';
+  await probeInodes(folder, isFull ? SPARE_FILES : 1);
+  const spareBytes = isFull && reserve !== undefined ? largestDraw(reserve) : 0;
   const bytes = PROBE_BYTES + spareBytes;
   const file = await open(`${folder}/dnode/probe`, 'w');
   try {
@@ -28,5 +38,19 @@ export async function probeDisk(disk: DiskHealth): Promise<void> {
     disk.setFigures({ probeMs: performance.now() - began });
   } finally {
     await file.truncate(0).finally(() => file.close());
+  }
+}
+
+/** Creates empty files and removes them. The free inodes in `statfs` leave out quotas, and some file systems invent them. */
+async function probeInodes(folder: string, count: number): Promise<void> {
+  const created: string[] = [];
+  try {
+    while (created.length < count) {
+      const file = `${folder}/dnode/probe-${created.length}`;
+      await writeFile(file, '');
+      created.push(file);
+    }
+  } finally {
+    for (const file of created) await unlink(file);
   }
 }

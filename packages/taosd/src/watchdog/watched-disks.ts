@@ -1,4 +1,4 @@
-import { closeSync, statSync, statfsSync } from 'node:fs';
+import { closeSync, statSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import {
   DiskHealth,
@@ -8,6 +8,7 @@ import {
   nodeFileLister,
   nodeFileSystem,
   openReserve,
+  readVolumeSpaceSync,
   threadEntry,
   watchedFileSystem,
   type Config,
@@ -108,8 +109,7 @@ function openDisk(
   earlier: readonly DiskHealth[],
   { engines, logger }: WatchedDisksOptions,
 ): DiskHealth {
-  const { blocks, bavail, bsize } = statfsSync(folder);
-  const totalBytes = blocks * bsize;
+  const { totalBytes, freeBytes } = readVolumeSpaceSync(folder);
   let reserve: DiskReserve | undefined;
   try {
     reserve = openReserve(`${folder}/dnode/reserve`, totalBytes);
@@ -122,7 +122,7 @@ function openDisk(
   const sibling = earlier.find((other) => other.status().device === device);
   const ledger = sibling?.shared.ledger ?? DiskLedger.allocate(threads, earlier.length);
   const disk = DiskHealth.create(folder, threads, { ledger, reserve });
-  disk.setFigures({ totalBytes, freeBytes: bavail * bsize, device });
-  disk.ledger.set('settledBytes', bavail * bsize);
+  disk.setFigures({ totalBytes, freeBytes, device });
+  disk.ledger.set('settledBytes', freeBytes);
   return disk;
 }

@@ -33,6 +33,10 @@ test("faults reach Node's file calls in one folder, also on an unlinked file", a
   await expectFailures('read-only', WRITING, 'EROFS');
   await expectFailures('sync fails', SYNCING, 'EIO');
   await expectFailures('all fails', [...WRITING, ...READING], 'EIO');
+  // libuv has no names for these.
+  await expectFailures('over quota', GROWING, 'EDQUOT');
+  await expectFailures('stale', [...WRITING, ...READING], 'ESTALE');
+  await expectFailures('corrupt', READING, 'EUCLEAN');
   await expectFailures('slow', []);
   await expectFailures('sound', []);
 });

@@ -21,6 +21,9 @@ export const DISK_STATES = [
   'writes hang', // every change and sync
   'all hangs',
   'slow', // 100 ms for a sync, and 5 ms for a change
+  'over quota', // as 'full', but with EDQUOT, and the free space stays
+  'stale', // ESTALE for every call, as from an NFS server that has lost the folder
+  'corrupt', // EUCLEAN for reads
 ] as const;
 
 export type DiskState = (typeof DISK_STATES)[number];

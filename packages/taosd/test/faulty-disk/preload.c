@@ -20,7 +20,7 @@
 #include <unistd.h>
 
 // In the order of DISK_STATES in faulty-disk.ts, which describes them.
-enum state { SOUND, FULL, READ_ONLY, SYNC_FAILS, ALL_FAILS, SYNC_HANGS, WRITES_HANG, ALL_HANGS, SLOW };
+enum state { SOUND, FULL, READ_ONLY, SYNC_FAILS, ALL_FAILS, SYNC_HANGS, WRITES_HANG, ALL_HANGS, SLOW, OVER_QUOTA, STALE, CORRUPT };
 // GROW is a change that needs space.
 enum action { READ, CHANGE, GROW, SYNC };
 enum { MAX_DISKS = 8, POLL_US = 10000, SLOW_WRITE_US = 5000, SLOW_SYNC_US = 100000, AT_POSITION = -1, SYSCALL_ARGS = 6 };
@@ -92,6 +92,9 @@ static bool hangs(enum state state, enum action action) {
 
 static int error_of(enum state state, enum action action) {
   if (state == FULL && action == GROW) return ENOSPC;
+  if (state == OVER_QUOTA && action == GROW) return EDQUOT;
+  if (state == STALE) return ESTALE;
+  if (state == CORRUPT && action == READ) return EUCLEAN;
   if (state == READ_ONLY && action != READ) return EROFS;
   if (state == SYNC_FAILS && action == SYNC) return EIO;
   return state == ALL_FAILS ? EIO : 0;

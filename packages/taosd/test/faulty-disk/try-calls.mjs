@@ -1,7 +1,8 @@
-// Loaded in place of the server. For each message, it tries Node's file calls and reports the error codes of those that fail.
+// Loaded in place of the server. For each message, it tries Node's file calls and reports the names of the errors of those that fail.
 import { on } from 'node:events';
 import { fsyncSync, writeSync } from 'node:fs';
 import fs from 'node:fs/promises';
+import { systemCodeOf } from '@tdnode/common';
 
 const [folder, second] = process.env.TDNODE_FAULTY_FOLDERS.split(':');
 const byte = Buffer.alloc(1);
@@ -37,6 +38,6 @@ process.send('ready');
 for await (const _ of on(process, 'message')) {
   const codes = {};
   for (const [name, call] of Object.entries(calls))
-    await call().catch((error) => (codes[name] = error.code));
+    await call().catch((error) => (codes[name] = systemCodeOf(error)));
   process.send(codes);
 }

@@ -1,14 +1,15 @@
 /**
  * A real server on a disk that fills up: writes fail with an error code, acknowledged rows stay
  * readable, and writes resume when space is freed. The disk is a small tmpfs in a private mount
- * namespace. The test is skipped if the kernel allows no such namespace.
+ * namespace, or for quotas a faulty disk. A test is skipped if this machine cannot provide its disk.
  */
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { until, endPoint, refusal, sql, skipUnless } from '@tdnode/testkit';
+import { until, endPoint, objectsOf, refusal, sql, skipUnless } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
 import { TestCluster } from '../cluster-harness.ts';
+import { faultyTaosd, setDisk } from '../faulty-disk/faulty-disk.ts';
 import { newTaosd, type Taosd } from '../harness.ts';
 
 const namespace = process.getuid?.() === 0 ? ['unshare', '-m'] : ['unshare', '-Urm'];
@@ -21,9 +22,9 @@ afterAll(async () => {
 });
 
 /** Starts a taosd whose dataDir is a tmpfs of 40 MiB, 24 of them taken by a file `ballast`. */
-async function startOnSmallDisk(taosd: Taosd): Promise<void> {
+async function startOnSmallDisk(taosd: Taosd, options = 'size=40m'): Promise<void> {
   const { dataDir } = taosd;
-  const mount = `mkdir -p '${dataDir}' && mount -t tmpfs -o size=40m tmpfs '${dataDir}'`;
+  const mount = `mkdir -p '${dataDir}' && mount -t tmpfs -o ${options} tmpfs '${dataDir}'`;
   const fill = `dd if=/dev/zero of='${dataDir}/ballast' bs=1M count=24 2>/dev/null`;
   await taosd.start([...namespace, 'sh', '-c', `${mount} && ${fill} && exec "$@"`, 'sh']);
 }
@@ -113,4 +114,51 @@ test('a disk that is full at startup is reported by name', async (context) => {
   await expect(start).rejects.toThrow(
     `taosd ended with 1: taosd: the folder ${dataDir} (dataDir) cannot be written: the disk is full (ENOSPC)`,
   );
+});
+
+const untilDisk = (taosd: Taosd, expected: object): Promise<void> =>
+  until(async () => expect(await objectsOf(taosd, 'show cluster disks')).toMatchObject([expected]));
+
+test('a disk without free inodes is full until several are free again', async (context) => {
+  skipUnless(context, canMount, 'a disk of its own needs root or user namespaces');
+  const taosd = await newTaosd();
+  started.push(taosd);
+  await startOnSmallDisk(taosd, 'size=40m,nr_inodes=200');
+  const folder = `${ballastOf(taosd)}.files`;
+  mkdirSync(folder);
+  let files = 0;
+  // The watchdog's own file may have had the last inode, so the filling is repeated.
+  await until(async () => {
+    expect(() => {
+      for (;;) writeFileSync(`${folder}/${files++}`, '');
+    }).toThrow('ENOSPC');
+    expect(await objectsOf(taosd, 'show cluster disks')).toMatchObject([{ state: 'full' }]);
+  });
+  rmSync(folder, { recursive: true });
+  await untilDisk(taosd, { state: 'ok' });
+});
+
+test('an exhausted quota makes a disk full and short, and ends no engine', async (context) => {
+  const cluster = new TestCluster({}, faultyTaosd(context));
+  context.onTestFinished(() => cluster.dispose());
+  const taosd = await cluster.join();
+  await sql(taosd, 'create database kept');
+  await sql(taosd, 'create table kept.t (ts timestamp, v int)');
+  await sql(taosd, 'insert into kept.t values (now, 1)');
+
+  setDisk(taosd.dataDir, 'over quota');
+  await untilDisk(taosd, { state: 'full', reason: expect.stringContaining('EDQUOT: disk quota') });
+  const insert = 'insert into kept.t values (now + 1s, 2)';
+  expect(await taosd.sql(insert)).toMatchObject({ code: 0x0505 });
+  expect(await refusal(taosd, 'flush database kept')).toMatch(/quota/u);
+  expect(await sql(taosd, 'select v from kept.t')).toEqual([[1]]);
+  await until(async () =>
+    expect(await objectsOf(taosd, 'show cluster space')).toContainEqual(
+      expect.objectContaining({ purpose: 'free', note: expect.stringContaining('too little') }),
+    ),
+  );
+
+  setDisk(taosd.dataDir, 'sound');
+  await until(async () => expect((await taosd.sql(insert)).status).toBe('succ'));
+  expect(await taosd.finalLog()).not.toMatch(/engine \d+ exited|has failed/u);
 });

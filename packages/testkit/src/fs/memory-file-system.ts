@@ -43,6 +43,9 @@ export class MemoryFileSystem implements FileSystem {
   free = Infinity;
   /** Writes beyond this total size fail with ENOSPC. */
   capacity = Infinity;
+  /** Whether `freeBytes` shows the space of removed files only after `commit`, as on btrfs. */
+  freesLate = false;
+  #uncommittedBytes = 0;
   /**
    * Schedules the completion of a background sync. If unset, handles have no `syncLater` and all
    * syncs block.
@@ -124,6 +127,7 @@ export class MemoryFileSystem implements FileSystem {
 
   unlink(path: string): void {
     this.#file(path, 'unlink');
+    if (this.freesLate) this.#uncommittedBytes += this.ownBytes(path);
     const name = normal(path);
     this.#change(parentOf(name), (names) => void names.delete(name));
   }
@@ -139,6 +143,7 @@ export class MemoryFileSystem implements FileSystem {
   removeFolder(path: string): void {
     const name = normal(path);
     if (!this.#names.has(name)) return;
+    if (this.freesLate) this.#uncommittedBytes += this.ownBytes(path);
     this.#change(parentOf(name), (names) => removeTree(names, name), name);
   }
 
@@ -160,7 +165,22 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   freeBytes(): number {
-    return Math.min(this.free, this.#unusedBytes());
+    return Math.min(this.free, Math.max(0, this.#unusedBytes() - this.#uncommittedBytes));
+  }
+
+  ownBytes(path: string): number {
+    const root = normal(path);
+    const inside = new Set<Entry>();
+    for (const [name, entry] of this.#names) if (isWithin(name, root)) inside.add(entry);
+    for (const [name, entry] of this.#names) if (!isWithin(name, root)) inside.delete(entry);
+    let bytes = 0;
+    for (const entry of inside) if (entry !== 'folder') bytes += entry.visible().length;
+    return bytes;
+  }
+
+  /** Shows the space that `freesLate` has held back. */
+  commit(): void {
+    this.#uncommittedBytes = 0;
   }
 
   /** The size of all files, including removed ones that are open. A linked file counts once. */

@@ -1,4 +1,4 @@
-import type { DiskAccount, Reservation } from '@tdnode/common';
+import { isSystemError, type DiskAccount, type Reservation } from '@tdnode/common';
 import { segmentName, type SegmentEntry } from '../manifest/manifest.ts';
 import type { AppendTarget } from '../segment/file-appender.ts';
 import type {
@@ -9,7 +9,6 @@ import type {
   SegmentFormat,
 } from '../segment/segment-types.ts';
 import { SegmentWriter, type AdjacentTables, type BlockSizes } from '../segment/segment-writer.ts';
-import { isIoError } from '../manifest/file-set.ts';
 
 /** The location and format of a job's output files. */
 export interface OutputOptions {
@@ -125,6 +124,6 @@ function ignoreIoErrors(action: () => void): void {
   try {
     action();
   } catch (error) {
-    if (!isIoError(error)) throw error;
+    if (!isSystemError(error)) throw error;
   }
 }

@@ -2,8 +2,13 @@
  * Verifies a store's files without opening the store or changing them: the manifest, each segment's
  * footer and index, and every block's checksum. docs/operate/recovery.md explains the findings.
  */
-import { CorruptionError, type FileSystem } from '@tdnode/common';
-import { isIoError } from '../manifest/file-set.ts';
+import {
+  CorruptionError,
+  isMissingFile,
+  isSystemError,
+  systemCodeOf,
+  type FileSystem,
+} from '@tdnode/common';
 import { readManifest } from '../manifest/manifest-file.ts';
 import { segmentName, type Hole, type Manifest, type SegmentEntry } from '../manifest/manifest.ts';
 import { SegmentReader } from '../segment/segment-reader.ts';
@@ -143,7 +148,7 @@ export function segmentDamage(fs: FileSystem, file: string, entry?: SegmentEntry
 export function corruptParts(reader: SegmentReader): CorruptPart[] {
   const steps = findCorruptParts(
     reader,
-    (error) => error instanceof CorruptionError || isIoError(error),
+    (error) => error instanceof CorruptionError || isSystemError(error),
   );
   for (;;) {
     const { done, value } = steps.next();
@@ -161,9 +166,10 @@ export function rowsOfEntry({ info }: SegmentEntry): AffectedRows {
 export function damageOf(error: unknown, file: string, affected?: AffectedRows): StoreDamage {
   if (error instanceof CorruptionError)
     return { file, offset: error.offset, what: error.what, affected };
-  if (!isIoError(error)) throw error;
-  const what =
-    error.code === 'ENOENT' ? 'the file is missing' : `the disk cannot read it: ${error.code}`;
+  if (!isSystemError(error)) throw error;
+  const what = isMissingFile(error)
+    ? 'the file is missing'
+    : `the disk cannot read it: ${systemCodeOf(error)}`;
   return { file, offset: 0, what, affected };
 }
 

@@ -1,4 +1,4 @@
-import { CorruptionError, type FileSystem } from '@tdnode/common';
+import { CorruptionError, isSystemError, type FileSystem } from '@tdnode/common';
 import type { PageCache } from '../segment/page-cache.ts';
 import { TableRuns } from '../segment/table-runs.ts';
 import { segmentName, type Manifest, type SegmentEntry, type TimeRange } from './manifest.ts';
@@ -136,7 +136,7 @@ export class FileSet {
       try {
         file.release();
       } catch (error) {
-        if (!isIoError(error)) throw error;
+        if (!isSystemError(error)) throw error;
         failed.push(error);
       }
     }
@@ -153,17 +153,7 @@ export function mayHaveRun(file: SegmentFile, tid: number, range: TimeRange): bo
   try {
     return new TableRuns(file.reader(), tid, range).next() !== undefined;
   } catch (error) {
-    if (error instanceof CorruptionError || isIoError(error)) return true;
+    if (error instanceof CorruptionError || isSystemError(error)) return true;
     throw error;
   }
-}
-
-/** Whether an error comes from the file system (ENOSPC, EIO, …). */
-export function isIoError(error: unknown): error is Error & { readonly code: string } {
-  return (
-    error instanceof Error &&
-    'code' in error &&
-    typeof error.code === 'string' &&
-    error.code.startsWith('E')
-  );
 }

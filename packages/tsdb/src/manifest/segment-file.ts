@@ -1,4 +1,11 @@
-import { CorruptionError, type FileHandle, type FileSystem } from '@tdnode/common';
+import {
+  CorruptionError,
+  isMissingFile,
+  isUnreadable,
+  systemCodeOf,
+  type FileHandle,
+  type FileSystem,
+} from '@tdnode/common';
 import type { PageCache } from '../segment/page-cache.ts';
 import { SegmentReader, type PagedIndex } from '../segment/segment-reader.ts';
 import type { SegmentBytes } from '../segment/segment-types.ts';
@@ -140,7 +147,7 @@ export class SegmentFile implements IndexedFile, SegmentBytes, ReopenableFile {
 }
 
 function asCorruption(error: unknown, path: string, position: number): unknown {
-  const code = error instanceof Error && 'code' in error ? error.code : undefined;
-  if (code === 'ENOENT') return new CorruptionError(path, 0, 'segment file is missing');
-  return code === 'EIO' ? new CorruptionError(path, position, 'read failed with EIO') : error;
+  if (isMissingFile(error)) return new CorruptionError(path, 0, 'segment file is missing');
+  if (!isUnreadable(error)) return error;
+  return new CorruptionError(path, position, `read failed with ${systemCodeOf(error)}`);
 }

@@ -1,6 +1,5 @@
 /** Tells a store's owner where old rows lie, so that it can plan their removal. */
-import { CorruptionError } from '@tdnode/common';
-import { isIoError } from '../manifest/file-set.ts';
+import { CorruptionError, isSystemError } from '@tdnode/common';
 import type { Hole, TimeRange } from '../manifest/manifest.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import type { MemTable } from '../memtable/memtable.ts';
@@ -32,7 +31,7 @@ export function partOfFile(file: SegmentFile): StoredPart {
       return new TableRuns(file.reader(), tid, range).next()?.tsFirst ?? Infinity;
     } catch (error) {
       // An unreadable index may list any table.
-      if (error instanceof CorruptionError || isIoError(error)) return range.from;
+      if (error instanceof CorruptionError || isSystemError(error)) return range.from;
       throw error;
     }
   };

@@ -1,6 +1,11 @@
-import { type Clock, CorruptionError, type Logger, NoRoomError } from '@tdnode/common';
+import {
+  CorruptionError,
+  NoRoomError,
+  isSystemError,
+  type Clock,
+  type Logger,
+} from '@tdnode/common';
 import { SegmentOutput, type OutputOptions } from '../flush/output.ts';
-import { isIoError } from '../manifest/file-set.ts';
 import type { ManifestInstaller } from '../manifest/installer.ts';
 import {
   applyEdit,
@@ -260,7 +265,7 @@ export class Background {
    * bug.
    */
   #recordError(error: unknown): void {
-    if (!isIoError(error) && !(error instanceof CorruptionError)) throw error;
+    if (!isSystemError(error) && !(error instanceof CorruptionError)) throw error;
     const failure = this.#failures[this.#priority];
     failure.retryAt = this.#host.clock.monotonic() + RETRY_MS;
     // The job has stopped in time, and the planner reports that it waits.

@@ -1,7 +1,6 @@
-import { CorruptionError } from '@tdnode/common';
+import { CorruptionError, isSystemError } from '@tdnode/common';
 import { findRows } from '../cursor/find-rows.ts';
 import type { BlockCursor, CursorSpec } from '../cursor/scan.ts';
-import { isIoError } from '../manifest/file-set.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
 
 /**
@@ -23,7 +22,7 @@ export function coveringRanges(
     });
     return ranges;
   } catch (error) {
-    if (!(error instanceof CorruptionError) && !isIoError(error)) throw error;
+    if (!(error instanceof CorruptionError) && !isSystemError(error)) throw error;
     // A logged write must be applied. Unreadable rows may lie anywhere, so each time gets a range.
     return Array.from(times, (time) => ({ from: time, to: time }));
   }

@@ -1,5 +1,5 @@
-import { CorruptionError, type Clock, type Logger } from '@tdnode/common';
-import { isIoError, type FileSet } from '../manifest/file-set.ts';
+import { CorruptionError, isSystemError, type Clock, type Logger } from '@tdnode/common';
+import type { FileSet } from '../manifest/file-set.ts';
 import type { SegmentEntry } from '../manifest/manifest.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import {
@@ -157,7 +157,7 @@ export class SpaceMeter {
       if (this.#workedMs >= BURST_MS)
         this.#rest(Math.min(MAX_REST_MS, this.#workedMs * REST_FACTOR));
     } catch (error) {
-      if (!isIoError(error)) throw error;
+      if (!isSystemError(error)) throw error;
       logger.warn('TDB', `the files could not be measured, will retry: ${error.message}`);
       this.#rest(REFRESH_MS);
     }

@@ -1,6 +1,7 @@
 import {
   CorruptionError,
   bySchema,
+  isSystemError,
   markSubmit,
   readGroups,
   updateOf,
@@ -9,7 +10,7 @@ import {
   type SubmitMark,
   type SubmitRule,
 } from '@tdnode/common';
-import { duplicatePolicyOf, isIoError, type Store } from '@tdnode/tsdb';
+import { duplicatePolicyOf, type Store } from '@tdnode/tsdb';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
 import type { Meta } from '../meta/meta.ts';
 import { requireRoomForTombstones, tidsOfGroup } from '../submit-check.ts';
@@ -185,5 +186,5 @@ export class Duplicates {
 }
 
 function isUnreadable(error: unknown): boolean {
-  return error instanceof CorruptionError || isIoError(error);
+  return error instanceof CorruptionError || isSystemError(error);
 }

@@ -4,7 +4,7 @@
  * be merged into the leader's copy, so the old files are kept in `replaced-<snapshot version>/`
  * until an operator removes them.
  */
-import { copyFile, type FileSystem } from '@tdnode/common';
+import { copyFile, tryLink, type FileSystem } from '@tdnode/common';
 import type { StagedFile } from '@tdnode/sync';
 import { contains, decodeManifest, type Hole } from '@tdnode/tsdb';
 
@@ -50,10 +50,5 @@ export function keepReplaced(fs: FileSystem, folder: string, version: number): s
 }
 
 function linkOrCopy(fs: FileSystem, from: string, to: string): void {
-  try {
-    fs.link?.(from, to);
-  } catch (error) {
-    if (!(error instanceof Error) || !('code' in error)) throw error;
-  }
-  if (!fs.exists(to)) copyFile(fs, from, to);
+  if (!tryLink(fs, from, to)) copyFile(fs, from, to);
 }

@@ -22,6 +22,7 @@ import {
   CorruptionError,
   NoRoomError,
   REPAIR_ADVICE,
+  isSystemError,
   type Clock,
   type FileSystem,
   type Logger,
@@ -488,7 +489,7 @@ export class VnodeHealer implements RefillMachine {
       writer.step();
       if (writer.isWritten) this.#patchLacksRoom = false;
     } catch (error) {
-      if (!(error instanceof CorruptionError) && !isDiskError(error)) throw error;
+      if (!(error instanceof CorruptionError) && !isSystemError(error)) throw error;
       const lacksRoom = error instanceof NoRoomError;
       if (!lacksRoom || !this.#patchLacksRoom)
         this.#log('warn', `${writer === undefined ? 'scrub' : 'patch'} failed: ${error.message}`);
@@ -528,8 +529,4 @@ export class VnodeHealer implements RefillMachine {
   #log(level: 'info' | 'warn' | 'error', text: string): void {
     this.#host.logger[level]('VND', `vgId:${this.#host.config.vgId}, ${text}`);
   }
-}
-
-function isDiskError(error: unknown): error is Error {
-  return error instanceof Error && 'code' in error && String(error.code).startsWith('E');
 }

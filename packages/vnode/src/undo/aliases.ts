@@ -2,24 +2,11 @@
  * A snapshot sends each segment file once. For every further link to it, it sends an empty file, an
  * alias, which the receiver turns into a link again.
  */
-import { diskAccountOf, type FileSystem } from '@tdnode/common';
-import { isIoError, segmentName, type SegmentEntry } from '@tdnode/tsdb';
+import { diskAccountOf, isSystemError, tryLink, type FileSystem } from '@tdnode/common';
+import { segmentName, type SegmentEntry } from '@tdnode/tsdb';
 import { contentKey, parseName, segmentKey } from './undo-names.ts';
 
 const COPY_BYTES = 1024 * 1024;
-
-/** Makes a hard link. Returns false if the file system has none, and throws other I/O errors. */
-export function tryLink(fs: FileSystem, from: string, to: string): boolean {
-  if (fs.link === undefined) return false;
-  try {
-    fs.link(from, to);
-    return true;
-  } catch (error) {
-    const { code } = error as { readonly code?: string };
-    if (code === 'EPERM' || code === 'ENOTSUP') return false;
-    throw error;
-  }
-}
 
 /** Makes the link of each alias in `dir`. Returns, by statement, why one could not be made. */
 export function resolveAliases(
@@ -41,7 +28,7 @@ export function resolveAliases(
       if (from === undefined) failures.set(file.undoId, `the file of ${file.name} is missing`);
       else if (!tryLink(fs, from, to)) copyFile(fs, dir, from, to);
     } catch (error) {
-      if (!isIoError(error)) throw error;
+      if (!isSystemError(error)) throw error;
       failures.set(file.undoId, error.message);
     }
   }

@@ -352,6 +352,7 @@ test('a snapshot passes on what was given up, and a link that cannot be made giv
   host.vnode.undo.giveUp(1, 'a reason');
   const target = new UndoVnode();
   target.fs.fail({ operation: 'link', code: 'EIO' });
+  target.fs.fail({ operation: 'create', code: 'EIO', pathPart: '.seg.open' });
   copy(host, target);
   expect(target.undoFiles()).toEqual(['1.lost', '2.lost']);
 });

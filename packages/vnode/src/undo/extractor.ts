@@ -1,7 +1,6 @@
-import { CorruptionError, type Clock, type FileSystem } from '@tdnode/common';
+import { CorruptionError, isSystemError, type Clock, type FileSystem } from '@tdnode/common';
 import {
   decodeManifest,
-  isIoError,
   segmentName,
   type Manifest,
   type SegmentEntry,
@@ -184,7 +183,7 @@ export class Extractor {
   }
 
   #defer(undoId: number, links: readonly string[], error: unknown): void {
-    if (!isIoError(error) && !(error instanceof CorruptionError)) throw error;
+    if (!isSystemError(error) && !(error instanceof CorruptionError)) throw error;
     const waitedMs = this.#deferred.get(links[0]!)?.waitMs;
     if (waitedMs === undefined)
       this.#host.warn(`change ${undoId} keeps a whole file for now: ${error.message}`);

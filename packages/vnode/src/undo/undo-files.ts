@@ -3,10 +3,17 @@
  * is needed to list, trim and transfer them, so opening the folder reads no file.
  */
 import { crc32 } from 'node:zlib';
-import { CorruptionError, assert, type FileSystem } from '@tdnode/common';
-import { isIoError, type SegmentEntry } from '@tdnode/tsdb';
+import {
+  CorruptionError,
+  assert,
+  isSystemError,
+  isUnreadable,
+  systemCodeOf,
+  tryLink,
+  type FileSystem,
+} from '@tdnode/common';
+import type { SegmentEntry } from '@tdnode/tsdb';
 import type { PinnedFile } from '../replication/snapshot.ts';
-import { tryLink } from './aliases.ts';
 import {
   aliasName,
   contentKey,
@@ -178,7 +185,7 @@ export class UndoFiles {
       if (!this.#sizes.has(name)) this.#sizes.set(name, this.#pinned(name, 0).size);
     } catch (error) {
       // The file's next reader reports the error.
-      if (!isIoError(error)) throw error;
+      if (!isSystemError(error)) throw error;
     }
     return this.#sizes.get(name) ?? 0;
   }
@@ -368,8 +375,8 @@ export class UndoFiles {
       try {
         return handle.read(into, position);
       } catch (error) {
-        if ((error as { readonly code?: string }).code !== 'EIO') throw error;
-        throw new CorruptionError(path, position, 'read failed with EIO');
+        if (!isUnreadable(error)) throw error;
+        throw new CorruptionError(path, position, `read failed with ${systemCodeOf(error)}`);
       } finally {
         handle.close();
       }
