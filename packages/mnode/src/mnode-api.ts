@@ -19,6 +19,7 @@ import type {
   VnodeReport,
   VnodeService,
 } from '@tdnode/contracts';
+import type { Predecessor } from '@tdnode/sync';
 import type { VerifiedCredentials } from '@tdnode/rpc';
 import type { AlertStore } from './alerts/alert-store.ts';
 import type { DnodeInfo } from './cluster/cluster-context.ts';
@@ -156,6 +157,10 @@ export interface Mnode extends MnodeService {
   readonly hasLease: boolean;
   /** Resolves when that is known for the time of the call. Rejects like `requireLeader`. */
   awaitLease(): Promise<void>;
+  /** For how much longer that is known; Infinity if no other mnode can be elected. */
+  readonly leaseMs: number;
+  /** The last leader before this one, if its lease is known to have ended. */
+  readonly predecessor: Predecessor | undefined;
   /** The ids of the other dnodes that have joined. */
   otherDnodes(): number[];
   /** See `CatalogFreshness`. */

@@ -586,6 +586,14 @@ class LocalMnode implements Mnode {
     return this.#context.sdb.awaitLease(this.#context.clock.monotonic());
   }
 
+  get leaseMs(): number {
+    return this.#context.sdb.leaseMs;
+  }
+
+  get predecessor(): Mnode['predecessor'] {
+    return this.#context.sdb.predecessor;
+  }
+
   otherDnodes(): number[] {
     return otherDnodes(this.#context);
   }

@@ -144,6 +144,10 @@ class ChangedCore implements Core {
     return this.#core.leaseTicks;
   }
 
+  get hasOutlastedPledges(): boolean {
+    return this.#core.hasOutlastedPledges;
+  }
+
   get keepLogFrom(): number {
     return this.#core.keepLogFrom;
   }

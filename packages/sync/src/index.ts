@@ -23,6 +23,7 @@ export type { InitialState } from './driver/bootstrap-replica.ts';
 export { inspectReplica, replicaIdIn } from './driver/inspect-replica.ts';
 export { orderTakeOver } from './driver/take-over.ts';
 export { refusalError } from './driver/refusal-error.ts';
+export type { Predecessor } from './driver/predecessor-watch.ts';
 export { Replica } from './driver/replica.ts';
 export type { Core, ReplicaOptions, ReplicaServices } from './driver/replica-services.ts';
 export type {

@@ -1,4 +1,4 @@
-import { BUILD_LEVEL, NO_POSITION, READ_LEASE_MS } from '@tdnode/contracts';
+import { BUILD_LEVEL, Level, NO_POSITION, READ_LEASE_MS } from '@tdnode/contracts';
 import { yieldToEventLoop } from '@tdnode/common';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -24,7 +24,7 @@ function holder() {
 }
 
 /** A new leader beside dnode 2, which answers no recall. */
-function leader() {
+function leader(mnode = {}) {
   const clock = new ManualClock();
   const cachesOf = () => ({ invalidate: () => Promise.reject(new Error('refused')) });
   const lease = new ReadLease({ clock, cachesOf });
@@ -35,6 +35,7 @@ function leader() {
     otherDnodes: () => [2],
     laggingDatabases: () => [],
     onOutdated: (listener) => void (onChange = listener),
+    ...mnode,
   });
   const isRecallingAfter = async (ms) => {
     clock.advance(ms);
@@ -83,5 +84,25 @@ test('no lease is granted during a flood of changes', () => {
     clock.advance(100);
     change();
   }
+  expect(lease.grant(2, NO_POSITION).leaseMs).toBe(READ_LEASE_MS);
+});
+
+test("the last leader's host is waited for only as long as an earlier lease could last", async () => {
+  const after = (knownMs: number, more = {}) =>
+    leader({ predecessor: { id: 2, knownMs }, ...more });
+  expect(await after(READ_LEASE_MS).isRecallingAfter(0)).toBe(false);
+  const recent = after(READ_LEASE_MS - 100);
+  expect(await recent.isRecallingAfter(100)).toBe(true);
+  expect(await recent.isRecallingAfter(100)).toBe(false);
+  for (const more of [{ featureLevel: Level.leaderLeases - 1 }, { otherDnodes: () => [2, 3] }])
+    expect(await after(READ_LEASE_MS, more).isRecallingAfter(READ_LEASE_MS)).toBe(true);
+});
+
+test.each([
+  [150, 150],
+  [Infinity, READ_LEASE_MS],
+])('with %d ms of its own lease left, a leader grants its workers %d ms', (leaseMs, granted) => {
+  const { lease } = leader({ leaseMs });
+  expect(lease.grant({}, NO_POSITION).leaseMs).toBe(granted);
   expect(lease.grant(2, NO_POSITION).leaseMs).toBe(READ_LEASE_MS);
 });

@@ -1,5 +1,5 @@
 import { isLeaderChangeError, type MnodeClient } from '@tdnode/client';
-import type { Clock, TaosError } from '@tdnode/common';
+import { dnodeOf, type Clock, type TaosError } from '@tdnode/common';
 import {
   Level,
   NO_POSITION,
@@ -81,9 +81,7 @@ export class ReadLease implements CatalogFreshness {
     this.#local = mnode;
     this.#stopListening?.();
     this.#stopListening = mnode?.onOutdated((changes) => this.#onLocalChange(changes));
-    // Nobody knows to whom the last leader has granted leases.
-    if (mnode !== undefined && mnode.featureLevel >= Level.readLeases)
-      for (const dnodeId of mnode.otherDnodes()) this.granted.grant(dnodeId, READ_LEASE_MS);
+    if (mnode !== undefined && mnode.featureLevel >= Level.readLeases) this.#assumeLeases(mnode);
     this.recall();
   }
 
@@ -101,18 +99,33 @@ export class ReadLease implements CatalogFreshness {
 
   /** Answers a holder after `confirm`. The result must be sent with all catalog changes so far. */
   grant(holder: LeaseHolder, position: ChangePosition): Confirmation {
-    const leaseMs = this.#grantableMs();
+    const leaseMs = this.#grantableMs(holder);
     if (leaseMs > 0) this.granted.grant(holder, leaseMs);
     const lagging = this.#local?.laggingDatabases() ?? this.#lagging;
     return { readNews: this.#log.since(position), lagging, leaseMs };
   }
 
-  #grantableMs(): number {
+  /** A new leader does not know to whom the last one has granted leases, so any dnode may have one. */
+  #assumeLeases(mnode: Mnode): void {
+    // A leader of an earlier release lets its workers' leases outlast its own.
+    const last = mnode.featureLevel >= Level.leaderLeases ? mnode.predecessor : undefined;
+    for (const dnodeId of mnode.otherDnodes()) {
+      // The last leader's host can only have a lease from before that leader's term or its members.
+      const hasLed = last !== undefined && dnodeOf(last.id) === dnodeId;
+      const leaseMs = hasLed ? READ_LEASE_MS - last.knownMs : READ_LEASE_MS;
+      if (leaseMs > 0) this.granted.grant(dnodeId, leaseMs);
+    }
+  }
+
+  #grantableMs(holder: LeaseHolder): number {
     const now = this.#options.clock.monotonic();
     if (this.#local === undefined) return Math.max(0, this.#end - now);
     // Each of many changes would wait for a recall, which costs more than the lease saves.
     const isBusy = now - this.#changedAt[0]! < BUSY.ms;
-    return this.#local.hasLease && !isBusy ? READ_LEASE_MS : 0;
+    if (isBusy || !this.#local.hasLease) return 0;
+    // If this host dies, the next leader need not wait for its HTTP workers' leases.
+    const isWorker = typeof holder !== 'number';
+    return isWorker ? Math.min(READ_LEASE_MS, this.#local.leaseMs) : READ_LEASE_MS;
   }
 
   #onLocalChange(changes: readonly ReadChange[]): void {

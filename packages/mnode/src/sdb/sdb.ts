@@ -296,6 +296,17 @@ export class Sdb {
     return this.isLeader && (replica.isAlone || replica.hasLease());
   }
 
+  /** The rest of that lease; Infinity if no other mnode can be elected. */
+  get leaseMs(): number {
+    if (!this.isLeader) return 0;
+    return this.#replica.isAlone ? Infinity : this.#replica.leaseMs;
+  }
+
+  /** See `Replica.predecessor`. */
+  get predecessor(): Replica['predecessor'] {
+    return this.#replica.predecessor;
+  }
+
   /**
    * Resolves when the lease covers the monotonic time `arrivedAt`. Rejects if this mnode is not, or
    * ceases to be, the leader.

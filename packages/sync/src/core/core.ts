@@ -458,6 +458,11 @@ export class ReplicaCore {
     return leading === undefined ? -Infinity : leaseTicks(this.#state, leading);
   }
 
+  /** Whether this replica leads, and was elected only after its voters' pledges had ended. */
+  get hasOutlastedPledges(): boolean {
+    return this.#state.leading?.isByTransfer === false;
+  }
+
   /** On the leader, the followers whose full disks keep writes from being acknowledged. */
   get blockingFullFollowers(): readonly ReplicaId[] {
     const { leading } = this.#state;

@@ -102,7 +102,7 @@ export function becomeLeader(state: CoreState): void {
     state.role === 'candidate' || isAlone(state),
     'only a candidate or the sole replica may become leader',
   );
-  const { log, voteInSync } = state;
+  const { log, voteInSync, isTransferCampaign } = state;
   const { voters } = currentConfig(state);
   leaveRole(state);
   state.role = 'master';
@@ -122,6 +122,7 @@ export function becomeLeader(state: CoreState): void {
     transferTo: voters.includes(state.settings.id) ? NO_REPLICA : voters[0]!,
     transferElapsed: 0,
     hasSentTimeoutNow: false,
+    isByTransfer: isTransferCampaign,
     waitingChange: undefined,
     waitingElapsed: 0,
     required: voters,

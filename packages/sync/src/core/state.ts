@@ -85,6 +85,8 @@ export interface LeaderState {
    * voters ignore a live leader during a transfer.
    */
   hasSentTimeoutNow: boolean;
+  /** Whether this leader was told to campaign. Its voters have then ignored their pledges. */
+  readonly isByTransfer: boolean;
   /**
    * A change that is accepted but not yet written. It may have to wait until the in-sync set
    * contains only the leader.

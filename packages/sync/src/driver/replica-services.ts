@@ -26,6 +26,7 @@ export type Core = Pick<
   | 'isAlone'
   | 'isReadable'
   | 'leaseTicks'
+  | 'hasOutlastedPledges'
   | 'blockingFullFollowers'
   | 'keepLogFrom'
   | 'peers'

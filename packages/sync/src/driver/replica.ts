@@ -15,6 +15,7 @@ import { IdleDriver } from './idle-driver.ts';
 import { LaneChooser } from './lane-chooser.ts';
 import { OversizedAppends } from './oversized-appends.ts';
 import { openLog } from './open-log.ts';
+import { PredecessorWatch, type Predecessor } from './predecessor-watch.ts';
 import { InternalEntryWriter } from './internal-entry-writer.ts';
 import { AckTracker } from './ack-tracker.ts';
 import { SupersededError, deposedError, isRefusal, refusalError } from './refusal-error.ts';
@@ -60,6 +61,7 @@ export class Replica {
   readonly #durability: DurabilityTracker;
   readonly #internalWriter: InternalEntryWriter;
   readonly #ticks: TickClock;
+  readonly #predecessors: PredecessorWatch;
   readonly #damage: WalDamageHandler;
   readonly #disk: DiskPolicy;
   /** What the core was last told with the input `space`. */
@@ -106,6 +108,7 @@ export class Replica {
     );
     if (services.onSynced !== undefined) log.log.onSynced = services.onSynced;
     this.#ticks = new TickClock(services.clock, options.tickMs);
+    this.#predecessors = new PredecessorWatch(services.clock);
     this.#damage = new WalDamageHandler({ ...services, ...options });
     this.#pause = new WritePause(options.vgId, services.clock);
     this.#disk = new DiskPolicy(services.fs.diskOf?.(options.folder), services.clock);
@@ -278,6 +281,21 @@ export class Replica {
     const { leaseTicks } = this.#core;
     // A sole voter's reads need no look at the clock.
     return leaseTicks === Infinity || this.#ticks.ticksTo(time) < leaseTicks;
+  }
+
+  /** The rest of the lease: 0 without one, and Infinity for a sole voter. */
+  get leaseMs(): number {
+    if (this.#role !== 'master') return 0;
+    return Math.max(0, this.#core.leaseTicks - this.#ticks.ticksTo()) * this.#options.tickMs;
+  }
+
+  /**
+   * On a leader, the one before it, if every `leaseMs` that it has had is known to have passed. That
+   * is not known after a transfer, or after a term in which another may have led.
+   */
+  get predecessor(): Predecessor | undefined {
+    if (!this.#core.hasOutlastedPledges) return undefined;
+    return this.#predecessors.before(this.#core.term);
   }
 
   /** The leader's view of its followers. Empty on other replicas. */
@@ -824,6 +842,7 @@ export class Replica {
       machine.acknowledge(acknowledged);
     }
     if (this.#core.config.version !== this.#configVersion) this.#onConfigChanged();
+    if (role !== 'master') this.#predecessors.follow(this.#core.leader, term, this.#configVersion);
     if (role === this.#role && term === this.#term) return;
     // A new leader serves reads immediately, even before its first entry is persisted, so it
     // applies its whole log now if `applyOn` allows that.
