@@ -563,6 +563,7 @@ export class Dnode {
       seedNodes: this.#plan.seedNodes,
       onSecret: () => void this.#membership.heartbeat(),
       featureLevel: this.features.current,
+      isConnected: (endPoint) => this.#replication.isConnected(endPoint),
     });
   }
 
@@ -650,7 +651,7 @@ export class Dnode {
         this.#saveLostAt(files, dnodeId);
         this.#host.mnode?.dnodeLost(dnodeId);
         const lost = this.#map.dnodes.find((one) => one.dnodeId === dnodeId);
-        if (lost !== undefined) this.#rpc.client.drop(lost.endPoint); // pending calls fail now
+        if (lost !== undefined) this.#rpc.drop(lost.endPoint);
       },
       onReachability: () => this.workers.publish(),
       identity: () => this.#membership,

@@ -42,6 +42,7 @@ import {
 } from '@tdnode/rpc';
 import { Admission } from '../membership/admission.ts';
 import type { IncomingQueries } from '../forwarding/incoming-queries.ts';
+import { LostReaders } from './lost-readers.ts';
 import type { MnodeRouter } from '../mnode/mnode-router.ts';
 import { feedOf, localLeaderSource, serveMnode } from '../serve/serve-mnode.ts';
 import { serveSqlClients, type SqlBackend } from '../serve/serve-sql.ts';
@@ -65,6 +66,8 @@ export interface ClusterRpcOptions {
   /** Called when this dnode has received the cluster secret. */
   readonly onSecret: () => void;
   readonly featureLevel: () => number;
+  /** Whether the dnode at an endpoint has a replication connection to this one. */
+  readonly isConnected: (endPoint: string) => boolean;
 }
 
 /** The services that are exposed on serverPort. */
@@ -114,6 +117,7 @@ export class ClusterRpc {
   startedQueries: Pick<IncomingQueries, 'take'> | undefined;
   readonly #options: ClusterRpcOptions;
   readonly #server: RpcServer;
+  readonly #lostReaders: LostReaders;
   readonly #endPoint: string;
   readonly #log: RateLimitedLog;
   #stopChanges: (() => void) | undefined;
@@ -144,6 +148,12 @@ export class ClusterRpc {
       electionTimeoutMs,
     });
     this.calls = withFallbacks(this.client, options.featureLevel);
+    this.#lostReaders = new LostReaders({
+      server: this.#server,
+      isConnected: options.isConnected,
+      ping: (endPoint) => this.client.call(endPoint, ping, undefined),
+      clock,
+    });
     this.admission = new Admission({
       electionTimeoutMs,
       secret: this.secret,
@@ -191,11 +201,19 @@ export class ClusterRpc {
     server.handleUnsigned(requestJoin, async (peer) => leader().onJoinRequest(peer));
     server.handle(ping, () => this.admission.greet());
     await server.listen(listenAddress(config.listenHost, config.serverPort));
+    this.#lostReaders.start();
+  }
+
+  /** Ends the calls to and from a dnode that has become unreachable, and frees what they hold. */
+  drop(endPoint: string): void {
+    this.client.drop(endPoint);
+    this.#server.drop(endPoint);
   }
 
   /** Stops the server; the client stays usable. */
   async close(): Promise<void> {
     this.#stopChanges?.();
+    this.#lostReaders.stop();
     await this.#server.close();
   }
 

@@ -176,6 +176,12 @@ export class ReplicationNetwork {
     return this.#transport?.isUp(dnodeId) ?? true;
   }
 
+  /** Whether a dnode of the cluster is at an endpoint, and has a connection to this one. */
+  isConnected(endPoint: string): boolean {
+    const dnodeId = this.#options.map.idOf(endPoint);
+    return dnodeId !== undefined && this.#transport?.isUp(dnodeId) === true;
+  }
+
   /** Returns for how long a dnode has not been heard, or dialled in vain; 0 if it may be reachable. */
   silentMs(dnodeId: number): number {
     const heardAt = this.#heardAt.get(dnodeId);

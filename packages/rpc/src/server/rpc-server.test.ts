@@ -505,6 +505,44 @@ test('a slow reader applies back-pressure, and leaving the loop cancels the send
   expect(produced()).toBeLessThan(100);
 });
 
+test("dropping a caller ends its paused stream and its waiting call, and no other caller's", async () => {
+  const [lost, kept] = [counted(1_000_000, 1000), counted(1_000_000, 20)];
+  const { promise: reached, resolve } = deferred();
+  let signal: AbortSignal | undefined;
+  let server: RpcServer | undefined;
+  const fragment = { ...rows, lane: 'query' } as const;
+  const endPoint = await serve((made) => {
+    server = made;
+    made.handleStream(fragment, ({ word }) => (word === 'lost' ? lost : kept).items);
+    made.handle(small, (_, context) => {
+      signal = context.signal;
+      resolve();
+      return new Promise(() => {});
+    });
+  });
+  const open = async (word: string) => {
+    const { client: own } = client({ endPoint: `${word}:6030` });
+    const frames = own.stream(endPoint, fragment, { word })[Symbol.asyncIterator]();
+    await frames.next();
+    return { own, frames };
+  };
+  const waiting = refusalOf(
+    (await open('lost')).own.call(endPoint, small, { bytes: new Uint8Array(0) }),
+  );
+  const { frames } = await open('kept');
+  await reached;
+  expect(server!.streamReaders()).toEqual(new Set(['lost:6030', 'kept:6030']));
+
+  server!.drop('LOST:6030');
+  await lost.cancelled;
+  expect(await waiting).toBeInstanceOf(NetworkError);
+  expect(signal!.aborted).toBe(true);
+  expect(server!.streamReaders()).toEqual(new Set(['kept:6030']));
+  let count = 1;
+  while ((await frames.next()).done !== true) count++;
+  expect(count).toBe(20);
+});
+
 test('errors before and during a stream reach the reader', async () => {
   const failing = {
     async *[Symbol.asyncIterator]() {

@@ -15,6 +15,7 @@ import {
   RedirectError,
   failureOf,
   failureShape,
+  isStream,
   type AnyCall,
   type Call,
   type CallServer,
@@ -96,6 +97,13 @@ interface Exchange extends CallContext {
   readonly response: ServerResponse;
 }
 
+/** A signed request whose response has not ended. */
+interface OpenCall {
+  /** The caller's endpoint. */
+  readonly from: string;
+  readonly isStream: boolean;
+}
+
 /** The route of an unsigned call. */
 interface UnsignedEntry extends Route {
   readonly call: Call<unknown, unknown>;
@@ -122,6 +130,7 @@ export class RpcServer implements CallServer {
    * their requests ends.
    */
   readonly #busyPorts = new Set<number>();
+  readonly #openCalls = new Map<ServerResponse, OpenCall>();
   /** Set by `close`; called when the last request finishes. */
   #onIdle: (() => void) | undefined;
 
@@ -195,6 +204,7 @@ export class RpcServer implements CallServer {
       this.#busyPorts.add(port);
       response.once('close', () => {
         this.#busyPorts.delete(port);
+        this.#openCalls.delete(response);
         if (--this.#running === 0) this.#onIdle?.();
       });
       void this.#serve(request, response);
@@ -217,6 +227,20 @@ export class RpcServer implements CallServer {
       onFull: (address) =>
         this.#log.warn('full', `all ${maxSockets} connections are taken, most by ${address}`),
     });
+  }
+
+  /** Returns the endpoints of the dnodes that are reading a stream. */
+  streamReaders(): Set<string> {
+    const readers = new Set<string>();
+    for (const { from, isStream } of this.#openCalls.values()) if (isStream) readers.add(from);
+    return readers;
+  }
+
+  /** Ends the calls of a lost dnode as if it had disconnected, which cancels their streams and signals. */
+  drop(endPoint: string): void {
+    const lost = endPoint.toLowerCase();
+    for (const [response, { from }] of this.#openCalls)
+      if (from.toLowerCase() === lost) response.destroy();
   }
 
   /** Stops listening, waits up to `CLOSE_GRACE_MS` for running requests, and closes all sockets. */
@@ -255,6 +279,7 @@ export class RpcServer implements CallServer {
         });
       }
       auth.admit(caller, entry.call.cluster === 'any' ? 'any' : 'same');
+      this.#openCalls.set(response, { from: caller.from, isStream: isStream(entry.call) });
       const body = await readBody(request, entry.call.maxBytes);
       if (!constantTimeEquals(hashOf(body), String(request.headers['x-td-body']))) {
         throw new TaosError(ErrorCode.RPC_AUTH_FAILURE, undefined, {

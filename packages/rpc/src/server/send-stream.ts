@@ -11,7 +11,7 @@ export interface StreamParts {
   readonly head?: Uint8Array;
   /** If set, each frame is followed by its authentication tag. */
   readonly tags?: MessageTags;
-  /** Whether the reader may stall for as long as it stays connected. */
+  /** Whether the reader may stall for as long as it stays connected. The server's owner must notice a lost host. */
   readonly mayPause?: boolean;
 }
 
