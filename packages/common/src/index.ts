@@ -378,7 +378,7 @@ export type { Reservation } from './disks/reservation.ts';
 export type { LedgerShare } from './disks/disk-ledger.ts';
 export { DiskHealth } from './disks/disk-health.ts';
 export type { DiskState, DiskStatus, SharedDisk } from './disks/disk-health.ts';
-export { LATE_SPACE_PERIOD_MS } from './disks/late-space.ts';
+export { LATE_SPACE_MS } from './disks/late-space.ts';
 export { DiskLedger } from './disks/disk-ledger.ts';
 export { filler, largestDraw, openReserve, refillReserve } from './disks/disk-reserve.ts';
 export type { DiskReserve } from './disks/disk-reserve.ts';

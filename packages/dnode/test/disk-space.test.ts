@@ -1,5 +1,5 @@
 /** What a shortage of space gives up, and what copies and compactions may take. */
-import { LATE_SPACE_PERIOD_MS } from '@tdnode/common';
+import { LATE_SPACE_MS } from '@tdnode/common';
 import type { LocalCluster } from '@tdnode/testcluster';
 import { objectsOf, sql } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -103,7 +103,7 @@ test('a file system that shows freed space late gives up no more than it lacks',
 
 test('removed files whose space never shows stop counting as free', async () => {
   const cluster = await startShortOnLateDisk();
-  await cluster.advance(2 * LATE_SPACE_PERIOD_MS + SETTLE_MS);
+  await cluster.advance(LATE_SPACE_MS + SETTLE_MS);
   expect(await keptNames(cluster)).toEqual(['c', 'd']);
 });
 

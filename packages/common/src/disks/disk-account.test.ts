@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { DiskAccount } from './disk-account.ts';
 import { DiskLedger } from './disk-ledger.ts';
-import { LATE_SPACE_PERIOD_MS } from './late-space.ts';
+import { LATE_SPACE_MS } from './late-space.ts';
 import { NoRoomError } from './reservation.ts';
 import { SPACE_LIMIT_MS } from './space-limit.ts';
 
@@ -86,9 +86,15 @@ test('a compaction that ends during a reading causes no shortage', () => {
 
 test('a removal counts once, whether its space shows at once or later', () => {
   const { disk, account, other } = open(150, {}, 200);
-  account.countRemoval(10 * MIB, () => (disk.free += 10));
+  account.countRemoval(
+    () => 10 * MIB,
+    () => (disk.free += 10),
+  );
   expect(other.shortfall()).toBe(40 * MIB);
-  account.countRemoval(30 * MIB, () => {});
+  account.countRemoval(
+    () => 30 * MIB,
+    () => {},
+  );
   expect(other.shortfall()).toBe(10 * MIB);
   disk.free -= 5;
   expect(other.shortfall()).toBe(15 * MIB);
@@ -98,14 +104,31 @@ test('a removal counts once, whether its space shows at once or later', () => {
   expect(other.shortfall()).toBe(14 * MIB);
 });
 
-test('space that does not show is awaited for at least one period, and at most two', () => {
+test('space that does not show is awaited only for a while', () => {
   const { ledger, account } = open(150, {}, 200);
-  account.countRemoval(30 * MIB, () => {});
-  ledger.expire(LATE_SPACE_PERIOD_MS);
-  account.countRemoval(5 * MIB, () => {});
+  account.countRemoval(
+    () => 30 * MIB,
+    () => {},
+  );
+  ledger.expire(0);
+  account.countRemoval(
+    () => 5 * MIB,
+    () => {},
+  );
+  ledger.expire(LATE_SPACE_MS - 1);
   expect(account.shortfall()).toBe(15 * MIB);
-  ledger.expire(2 * LATE_SPACE_PERIOD_MS);
+  ledger.expire(LATE_SPACE_MS);
   expect(account.shortfall()).toBe(45 * MIB);
+});
+
+test('a removal from a disk with space to spare does not hide a later shortage', () => {
+  const { disk, account } = open(300, {}, 200);
+  account.countRemoval(
+    () => 30 * MIB,
+    () => {},
+  );
+  disk.free = 190;
+  expect(account.shortfall()).toBe(10 * MIB);
 });
 
 test('after a refusal only what is removed counts as free, for a while', () => {
@@ -113,7 +136,10 @@ test('after a refusal only what is removed counts as free, for a while', () => {
   ledger.limit.noteRefusal();
   ledger.expire(1);
   expect([account.shortfall(), account.roomFor('rewrite')]).toEqual([200 * MIB, 0]);
-  account.countRemoval(30 * MIB, () => (disk.free += 30));
+  account.countRemoval(
+    () => 30 * MIB,
+    () => (disk.free += 30),
+  );
   ledger.expire(SPACE_LIMIT_MS);
   expect(account.shortfall()).toBe(170 * MIB);
   ledger.expire(SPACE_LIMIT_MS + 1);

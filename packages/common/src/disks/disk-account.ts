@@ -132,12 +132,17 @@ export class DiskAccount {
     return Math.min(free, this.#ledger.limit.bytes);
   }
 
-  /** Runs `remove`, which frees `bytes`, and counts them as free even if the file system does not yet. */
-  countRemoval(bytes: number, remove: () => void): void {
-    if (bytes === 0) return remove();
+  /**
+   * Runs `remove`. On a disk that is short, or would be without running work, the bytes that it frees
+   * count at once, even if the file system shows them later.
+   */
+  countRemoval(bytesToFree: () => number, remove: () => void): void {
+    // With space to spare nothing is gained, and a later shortage could be noticed too late.
+    const hasSpare = this.measure() >= this.shortageBytes && this.lastShortfall === 0;
+    if (hasSpare && this.#ledger.limit.bytes === Infinity) return remove();
     const ledger = this.#ledger;
+    const bytes = bytesToFree();
     const before = this.#gauge.freeBytes();
-    ledger.lateSpace.noteFree(before);
     remove();
     ledger.limit.noteRemoval(bytes);
     const note = ledger.beginReading();

@@ -1,22 +1,15 @@
 /**
- * Removed bytes are awaited for one to two of these periods. Btrfs shows them at its next commit, by
- * default within 30 s. Bytes that a snapshot of the file system holds never return.
+ * Removed bytes are awaited for this long. Btrfs shows them at its next commit, by default within
+ * 30 s. Writes may hide their return, and a snapshot of the file system may hold them for good.
  */
-export const LATE_SPACE_PERIOD_MS = 45_000;
+export const LATE_SPACE_MS = 45_000;
 
 /**
- * Indexes of the 64-bit cells. The first three are sums of bytes that only grow:
+ * Indexes of the 64-bit cells. The first two are sums of bytes that only grow:
  * - `removed`: the file system did not show them as free when they were removed.
  * - `closed`: the part of `removed` that has shown since, or is no longer awaited.
- * - `removedBeforePeriod`: `removed` at the start of the current period.
  */
-const Cell = {
-  removed: 0,
-  closed: 1,
-  removedBeforePeriod: 2,
-  periodStartMs: 3,
-  lastFree: 4,
-} as const;
+const Cell = { removed: 0, closed: 1, lastFree: 2 } as const;
 
 /**
  * The space of removed files that the file system does not show as free yet, as on btrfs and ZFS.
@@ -25,6 +18,8 @@ const Cell = {
 export class LateSpace {
   static readonly BYTES = Object.keys(Cell).length * BigInt64Array.BYTES_PER_ELEMENT;
   readonly #cells: BigInt64Array;
+  /** The values of `removed` that `expire` has seen, the oldest first. */
+  readonly #history: { readonly atMs: number; readonly removed: number }[] = [];
 
   constructor(buffer: SharedArrayBuffer, offset: number) {
     this.#cells = new BigInt64Array(buffer, offset, Object.keys(Cell).length);
@@ -52,22 +47,18 @@ export class LateSpace {
 
   /** Stops awaiting what is overdue. One thread calls this regularly, with its monotonic time. */
   expire(nowMs: number): void {
-    if (nowMs - this.#get(Cell.periodStartMs) < LATE_SPACE_PERIOD_MS) return;
-    this.#closeUpTo(this.#get(Cell.removedBeforePeriod));
-    this.#set(Cell.removedBeforePeriod, this.#get(Cell.removed));
-    this.#set(Cell.periodStartMs, Math.floor(nowMs));
+    const history = this.#history;
+    if (this.bytes > 0) history.push({ atMs: nowMs, removed: this.#get(Cell.removed) });
+    while (history.length > 0 && nowMs - history[0]!.atMs >= LATE_SPACE_MS)
+      this.#closeUpTo(history.shift()!.removed);
   }
 
   #closeUpTo(bytes: number): void {
     const closed = Math.min(bytes, this.#get(Cell.removed));
-    if (closed > this.#get(Cell.closed)) this.#set(Cell.closed, closed);
+    if (closed > this.#get(Cell.closed)) Atomics.store(this.#cells, Cell.closed, BigInt(closed));
   }
 
   #get(cell: number): number {
     return Number(Atomics.load(this.#cells, cell));
-  }
-
-  #set(cell: number, value: number): void {
-    Atomics.store(this.#cells, cell, BigInt(value));
   }
 }

@@ -41,7 +41,7 @@ export function watchedFileSystem(
   function remove(path: string, call: () => void): void {
     const disk = find(path);
     if (disk === undefined) return call();
-    disk.account.countRemoval(fs.ownBytes?.(path) ?? 0, call);
+    disk.account.countRemoval(() => fs.ownBytes?.(path) ?? 0, call);
   }
 
   return {

@@ -1,5 +1,5 @@
 import {
-  LATE_SPACE_PERIOD_MS,
+  LATE_SPACE_MS,
   diskAccountOf,
   type DiskAccount,
   type DiskHealth,
@@ -115,7 +115,7 @@ export class DiskAccounts {
   #enterLent(device: Device, temporaryBytes: number): void {
     const now = this.#options.clock.monotonic();
     const hasShrunk = temporaryBytes < device.share.get('lent');
-    if (hasShrunk && now - device.lentAt < LATE_SPACE_PERIOD_MS) return;
+    if (hasShrunk && now - device.lentAt < LATE_SPACE_MS) return;
     device.share.set('lent', temporaryBytes);
     device.lentAt = now;
   }
