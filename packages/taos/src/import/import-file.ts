@@ -1,6 +1,6 @@
 /** `insert into t file 'x.csv'`: connects the importer to a file, the server and the screen. */
 import { collectRows } from '@tdnode/client';
-import { ErrorCode, TaosError, isSystemError, type Clock, type TimeZone } from '@tdnode/common';
+import { ErrorCode, TaosError, type Clock, type TimeZone } from '@tdnode/common';
 import {
   ImportError,
   importCsv,
@@ -12,7 +12,7 @@ import {
   type ImportSummary,
 } from '@tdnode/importer';
 import type { Server } from '../connection/server.ts';
-import { fullPath } from '../run/files.ts';
+import { fullPath, systemCodeOf } from '../run/files.ts';
 import type { Screen } from '../run/screen.ts';
 import type { FileSource } from '../statement/statement.ts';
 import { localFile } from './local-file.ts';
@@ -54,7 +54,7 @@ export async function importFile(
     return summary;
   } catch (error) {
     if (signal.aborted) throw new TaosError(ErrorCode.TSC_QUERY_CANCELLED);
-    if (!(error instanceof ImportError) && !isSystemError(error)) throw error;
+    if (!(error instanceof ImportError) && systemCodeOf(error) === undefined) throw error;
     const joint = error instanceof ImportError ? ':' : ' cannot be read:';
     const text = `invalid operation: ${source.path}${joint} ${(error as Error).message}`;
     throw new TaosError(ErrorCode.TSC_INVALID_OPERATION, text);

@@ -1,13 +1,6 @@
 import { createReadStream, writeFileSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
-import {
-  TaosError,
-  dialectName,
-  isSystemError,
-  type Clock,
-  type SqlDialect,
-  type TimeZone,
-} from '@tdnode/common';
+import { TaosError, dialectName, type Clock, type SqlDialect, type TimeZone } from '@tdnode/common';
 import type { SqlCallResult } from '@tdnode/contracts';
 import { elapsed } from '../connection/connect.ts';
 import type { Server } from '../connection/server.ts';
@@ -21,7 +14,7 @@ import { tablePrinter, verticalPrinter, type RowPrinter } from '../print/table.t
 import { readStatement, type FileSource, type Statement } from '../statement/statement.ts';
 import { returnsUserData } from '../statement/user-data.ts';
 import { dumpFile } from './dump-files.ts';
-import { fullPath } from './files.ts';
+import { fullPath, systemCodeOf } from './files.ts';
 import { helpText } from './help.ts';
 import type { Screen } from './screen.ts';
 import { runEncodedScript, type Outcome } from './script.ts';
@@ -184,7 +177,7 @@ export class Session {
       };
       return await runEncodedScript(() => createReadStream(fullPath(file)), this, options);
     } catch (error) {
-      if (!isSystemError(error)) throw error;
+      if (systemCodeOf(error) === undefined) throw error;
       screen.warn(`ERROR: failed to open file ${file}: ${(error as Error).message}\n`);
       return 'failed';
     } finally {
@@ -353,7 +346,7 @@ export class Session {
         { ...to, printer: { header: '', rows: () => '' } },
       );
     } catch (error) {
-      if (!isSystemError(error)) throw error;
+      if (systemCodeOf(error) === undefined) throw error;
       const what = handle === undefined ? 'open' : 'write';
       const why = (error as Error).message;
       this.#options.screen.warn(`ERROR: failed to ${what} file: ${file}: ${why}\n`);
