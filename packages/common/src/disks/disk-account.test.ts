@@ -145,3 +145,11 @@ test('after a refusal only what is removed counts as free, for a while', () => {
   ledger.expire(SPACE_LIMIT_MS + 1);
   expect(account.shortfall()).toBe(0);
 });
+
+test('under a quota, the working room follows what the dnode may have, and not the file system', () => {
+  const { ledger, account } = open(900, {}, 1);
+  account.noteUsed(50 * MIB);
+  expect(account.headroomBytes).toBe(100 * MIB);
+  ledger.limit.noteRefusal();
+  expect(account.shortfall()).toBe(5 * MIB);
+});

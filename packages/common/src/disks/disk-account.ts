@@ -73,9 +73,17 @@ export class DiskAccount {
     this.#ledger.set('horizon', time);
   }
 
+  /** Takes the size of all the dnode's files on this disk. */
+  noteUsed(bytes: number): void {
+    this.#ledger.set('usedBytes', bytes);
+  }
+
   /** 0 if the disk's size is unknown. */
   get headroomBytes(): number {
-    return Math.min(MAX_HEADROOM_BYTES, this.#gauge.totalBytes() * HEADROOM_SHARE);
+    // Under a small quota, a share of the whole file system could exceed all that the dnode has.
+    const allowedBytes = this.#ledger.get('usedBytes') + this.#ledger.limit.bytes;
+    const sizeBytes = Math.min(this.#gauge.totalBytes(), allowedBytes);
+    return Math.min(MAX_HEADROOM_BYTES, sizeBytes * HEADROOM_SHARE);
   }
 
   /**

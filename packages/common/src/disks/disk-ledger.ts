@@ -26,7 +26,7 @@ const ENTRIES = [
 export type LedgerEntry = (typeof ENTRIES)[number];
 
 /** The figures that exist once per disk; `DiskAccount` describes them. */
-const FIGURES = ['number', 'minimalFreeBytes', 'settledBytes', 'horizon'] as const;
+const FIGURES = ['number', 'minimalFreeBytes', 'settledBytes', 'usedBytes', 'horizon'] as const;
 type Figure = (typeof FIGURES)[number];
 
 const CELL_BYTES = 8;
@@ -46,6 +46,7 @@ export class DiskLedger {
     const ledger = new DiskLedger(buffer);
     ledger.set('number', diskNumber);
     ledger.set('settledBytes', Infinity);
+    ledger.set('usedBytes', Infinity);
     ledger.set('horizon', Infinity);
     ledger.limit.lift();
     return buffer;

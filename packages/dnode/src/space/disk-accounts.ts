@@ -142,6 +142,7 @@ export class DiskAccounts {
     use.inProgress = Math.max(use.inProgress, account.total('written'));
     use.temporary = account.number === 0 ? Math.ceil(this.#options.temporaryBytes()) : 0;
     use.reserve = device.reserveBytes;
+    account.noteUsed(PURPOSES.reduce((sum, purpose) => sum + use[purpose], 0));
 
     this.#enterLent(device, use.temporary);
     share.set('kept', (survey.use.dropped ?? 0) + (survey.use.expired ?? 0));
