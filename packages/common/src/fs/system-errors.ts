@@ -37,12 +37,13 @@ export function systemCodeOf(error: unknown): string | undefined {
   if (syscall === undefined) return undefined;
   // Node.js has names of its own for some failures, such as `ENOTFOUND` for a host name.
   if (/^E[A-Z_]+$/u.test(code)) return code;
+  if (errno === undefined) return undefined;
   return nameOfErrno(errno) ?? 'UNKNOWN';
 }
 
 /** Returns the name of an error number, which libuv negates. */
-export function nameOfErrno(errno: number | undefined): string | undefined {
-  const number = Math.abs(errno ?? 0);
+export function nameOfErrno(errno: number): string | undefined {
+  const number = Math.abs(errno);
   if (process.platform === 'linux' && number === LINUX_EUCLEAN) return 'EUCLEAN';
   return Object.entries(os.constants.errno).find(([, value]) => value === number)?.[0];
 }
