@@ -92,6 +92,30 @@ test('a dropped database with many tables moves with drop dnode', async () => {
   await expectWhole(cluster.first, 'd.s');
 }, 600_000);
 
+test('a lost vgroup with many tables is restored, also after its drop, and is split', async () => {
+  const cluster = await clusterOf(4);
+  const { first } = cluster;
+  const loseVgroup = async () => {
+    await sql(first, 'backup database d');
+    const [vgroup] = await objectsOf(first, 'show d.vgroups');
+    const host = cluster.dnodes[vgroup.v1_dnode - 1];
+    await host.kill();
+    await cluster.advanceUntil(
+      1000,
+      async () => (await cluster.stateOf(host))?.status === 'offline',
+    );
+    return String(Object.values(vgroup)[0]);
+  };
+  await createTables(first);
+  await sql(first, `restore vgroup ${await loseVgroup()}`);
+  const dropped = await loseVgroup();
+  await sql(first, `drop vgroup ${dropped}`);
+  await sql(first, `restore vgroup ${dropped}`);
+  await sql(first, 'alter database d vgroups 2');
+  expect(await sql(first, 'show d.vgroups')).toHaveLength(2);
+  await expectWhole(first, 'd.s');
+}, 600_000);
+
 test.each([Level.carrierRecords - 1, Level.carrierRecords])(
   'at level %i, a dropped database keeps its rollup through drop dnode, and is restored',
   async (level) => {

@@ -46,7 +46,7 @@ const childUids = (n) => each(n, (i) => Uid.child + i);
 const child = (n, i) => ({ name: `t${i}`, uid: Uid.child + i, vgId: vgIdOf(n, i) });
 const drop = (name, id) => ({ db, id, name, droppedAt: created });
 const nextDelete = (loss) => ({ ...loss, at: 5000, undoId: 5000 });
-const final = ({ undoId: _, ...loss }) => ({ ...loss, at: 5000 });
+const final = (loss) => ({ ...loss, at: 5000, undoId: undefined });
 const range = { from: 1, to: 2 };
 
 /** By kind, its cases. Each makes the fields of a record for a state whose lists have `n` entries. */
