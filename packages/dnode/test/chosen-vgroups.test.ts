@@ -133,6 +133,28 @@ test('the choice outlasts a split, a restart and the undo of drops', async () =>
   await untilExact(first);
 });
 
+test('check database finds the values of every type in the sets, however a table got them', async () => {
+  const { first } = await clusterWith();
+  for (const text of [
+    'create table d.j (ts timestamp, v int) tags (info json)',
+    `insert into d.j1 using d.j tags ('{"b": 1.50, "a": "x"}') values (${START_MS}, 1)`,
+    'create table d.w (ts timestamp, v int) tags (raw varbinary(4), small tinyint unsigned)',
+    `insert into d.w1 using d.w tags ('\\x00ff', 255) values (${START_MS}, 1)`,
+    'create tsma hourly on d.m function(sum(v)) interval(1h)',
+    "update d.m set f = 0.3, x = -0.0, n = '', big = 1, t = 0 where site = 1",
+    'undo last',
+    'alter stable d.m add tag late int',
+    'alter table d.t0 set tag late = 1',
+    'alter stable d.m drop tag n',
+    'drop table d.t5',
+  ])
+    await sql(first, text);
+  const states = 'select count(*) from d.`$tsma$hourly`';
+  await until(async () => Number((await sql(first, states))[0]?.[0]) > 0);
+  const statuses = (await sql(first, 'check database d')).map(([, , status]) => status);
+  expect(statuses).toEqual(['ok', 'ok', 'ok']);
+});
+
 test('an upgrade learns the values of existing tables', async () => {
   const { first } = await clusterWith({ level: Level.tagHistories - 1 });
   expect(await vgroupsAsked(first, "serial = 's1'")).toBe(3);
