@@ -10,6 +10,7 @@ import type { QuerySession } from './session.ts';
 import type { Delete } from './syntax.ts';
 import { tagConditionSql } from './tag-condition.ts';
 import { splitCondition } from './time-range.ts';
+import { refuseUnquotedValues } from './unquoted-values.ts';
 
 /** The earliest time of InfluxDB, in nanoseconds. */
 const EARLIEST = -(2n ** 63n) + 2n;
@@ -29,6 +30,7 @@ export async function runDelete(
     throw new InfluxQueryError("DROP SERIES doesn't support time in WHERE clause");
   // As in InfluxDB, the request's `rp` does not narrow what is deleted.
   const measurements = await measurementsOf(named, { ...session, policy: undefined });
+  if (rest !== undefined && measurements.length > 0) refuseUnquotedValues(rest, measurements);
   // SQL's `delete` needs a condition.
   const times = kind === 'delete' ? { ...range, from: range.from ?? EARLIEST } : range;
   const conditions = measurements.map((one) => [

@@ -13,12 +13,13 @@ import type { Expression } from './syntax.ts';
 /** Throws InfluxQueryError if the condition names a field, or still has times. */
 export function tagConditionSql(
   where: Expression | undefined,
-  { table: { schema }, policy }: Measurement,
+  { table: { name: measurement, schema }, policy }: Measurement,
   { nowMs, patterns }: QuerySession,
 ): string {
   const { fields, tags } = namesOfSchema(schema);
   const stored = where && storedExpression(where, { fields: new Map(), tags });
   return conditionSql(withinPolicy(stored, policy, schema), {
+    measurement,
     clock: { nowMs, zone: undefined },
     patterns,
     resolve({ name, cast }) {

@@ -61,6 +61,11 @@ test.each([
   ["delete where host = 'a'", 'cpu b123'],
   ["drop series from cpu where host = 'a'", 'cpu b123|cpu2 a1|mem a1'],
   ["drop series where rack = 'a'", ALL],
+  ["drop series where _name != 'cpu'", 'cpu a123 b123'],
+  ["delete where _name = 'cpu' and host = 'a'", 'cpu b123|cpu2 a1|mem a1'],
+  ['drop series where _name =~ /^cpu/', 'mem a1'],
+  ['delete where _name !~ /^cpu/', 'cpu a123 b123|cpu2 a1'],
+  ["delete where _name = ''", ALL],
   ['drop measurement cpu', 'cpu2 a1|mem a1'],
   ['drop measurement absent', ALL],
   ['drop database absent', ALL],
@@ -75,6 +80,11 @@ test.each([
   ['delete from cpu where time != @2', 'invalid operator'],
   ["delete from cpu where time < '2030-02-30'", 'invalid time'],
   ['drop series from cpu where time > @2', "doesn't support time"],
+  ['drop series where host = "a"', "no tag a; put a value in single quotes: 'a'"],
+  ['delete where job = node', 'no tag node'],
+  ['delete where a = host', 'no tag a'],
+  ['drop series where host != "a"', 'no tag a'],
+  ["delete where host = 'c' or (_name != cpu and time > @0)", 'no tag cpu'],
   ['delete from (select v from cpu)', 'subquery'],
 ])('%s is refused before it removes anything', async (text, reason) => {
   expect((await run(text)).error).toContain(reason);
@@ -104,6 +114,34 @@ test.each([
     statement_id: 0,
     error: expect.stringMatching(/^user reader may not /u),
   });
+});
+
+test.each([
+  ['job = "node"', ''],
+  ['job <= node', ''],
+  ['job != "node"', 'up'],
+  ['node != job', ''],
+  ['src = dst', 'link'],
+  ['src != dst', 'link up'],
+  ['_name = up', ''],
+  ["_name = 'up'", 'up'],
+  ["'up' != _name", 'disk link'],
+  ['_name =~ /k$/', 'disk link'],
+])('the condition %s finds series of: %s', async (where, names) => {
+  await run('create database names');
+  const keys = [
+    'up,job=node,src=a',
+    'up,dst=a',
+    'up',
+    'link,src=a,dst=a',
+    'link,src=a,dst=b',
+    'disk',
+  ];
+  await post('/write?db=names', keys.map((key) => `${key} v=1 1`).join('\n'));
+  const read = async (text: string) =>
+    (await run(`${text} where ${where}`, { db: 'names' })).series ?? [];
+  expect((await read('select v from /./')).map(({ name }) => name).join(' ')).toBe(names);
+  expect((await read('show measurements'))[0]?.values.join(' ') ?? '').toBe(names);
 });
 
 test('a duration is rounded up, and never shortens the keep of a database that exists', async () => {

@@ -2,8 +2,8 @@
  * Compiles InfluxQL conditions to SQL. Pure.
  *
  * A tag that a series lacks is NULL in SQL and the empty string in InfluxQL, and so is a name that
- * does not exist. A comparison of values of different types, or with a field that a point lacks, is
- * false.
+ * does not exist, unless it is compared with another name. A comparison of values of different types,
+ * or with a field that a point lacks, is false.
  */
 import type { RequestPatterns } from '@tdnode/query';
 import type { Operand } from '../functions.ts';
@@ -14,6 +14,8 @@ import { isNull, isNumeric, quoted, tagText, valueOf, type Value } from './value
 
 /** What the names and times of a condition mean. */
 export interface ConditionScope {
+  /** The value of `_name`. */
+  readonly measurement: string;
   readonly clock: Clock;
   readonly patterns: RequestPatterns;
   readonly resolve: (reference: Reference) => Value;
@@ -74,7 +76,10 @@ function termsOf(condition: Expression, operator: string): Expression[] {
   return [rest, ...terms.reverse()];
 }
 
-const EMPTY: Value = { sql: "''", kind: 'string' };
+/** In a condition it means the measurement, unless that has a tag or field of this name. */
+export const MEASUREMENT_KEY = '_name';
+
+const EMPTY: Value = { sql: "''", kind: 'string', constant: '' };
 
 function comparison({ operator: written, left, right }: Binary, scope: ConditionScope): string {
   const operand = (part: Operand): Value => {
@@ -83,7 +88,9 @@ function comparison({ operator: written, left, right }: Binary, scope: Condition
   };
   const side = (part: Expression): Value => {
     const value = valueOf(part, operand);
-    return part.kind === 'reference' && isNull(value) ? EMPTY : value;
+    if (part.kind !== 'reference' || !isNull(value)) return value;
+    if (part.name !== MEASUREMENT_KEY) return EMPTY;
+    return { sql: quoted(scope.measurement), kind: 'string', constant: scope.measurement };
   };
   if (written === '=~' || written === '!~') {
     const [subject, pattern] = left.kind === 'pattern' ? [right, left] : [left, right];
@@ -94,6 +101,8 @@ function comparison({ operator: written, left, right }: Binary, scope: Condition
   const operator = written === '!=' ? '<>' : written;
   if (!['=', '<>', '<', '<=', '>', '>='].includes(operator))
     throw new InfluxQueryError(`invalid condition: ${operator}`);
+  if (left.kind === 'reference' && right.kind === 'reference')
+    return namesComparison(operator, scope.resolve(left), scope.resolve(right));
   const [a, b] = [side(left), side(right)];
   if (isNull(a) || isNull(b)) return NEVER;
   const isEquality = operator === '=' || operator === '<>';
@@ -101,6 +110,23 @@ function comparison({ operator: written, left, right }: Binary, scope: Condition
     return tagEquality(a, operator, right.text);
   if (isEquality && b.isTag === true && left.kind === 'string')
     return tagEquality(b, operator, left.text);
+  return valuesComparison(operator, a, b);
+}
+
+/**
+ * Usually a slip: a value without its single quotes, as in `job = "node"`. As in InfluxDB, a name that
+ * a series lacks is no empty string here. So it equals nothing, and differs only from a tag on its left.
+ */
+function namesComparison(operator: string, a: Value, b: Value): string {
+  if (isNull(a)) return NEVER;
+  if (isNull(b)) return operator === '<>' && a.isTag === true ? hasAny([a]) : NEVER;
+  if (a.isTag !== true || b.isTag !== true) return valuesComparison(operator, a, b);
+  const present = operator === '<>' ? [a] : [a, b];
+  return allOf([...present.map((tag) => hasAny([tag])), valuesComparison(operator, a, b)]);
+}
+
+function valuesComparison(operator: string, a: Value, b: Value): string {
+  const isEquality = operator === '=' || operator === '<>';
   if ((a.native ?? b.native) !== undefined)
     return `${a.native ?? a.sql} ${operator} ${b.native ?? b.sql}`;
   if (a.kind !== b.kind && !(isNumeric(a.kind) && isNumeric(b.kind))) return NEVER;
@@ -123,8 +149,9 @@ function matchSql(
   matches: boolean,
   { patterns }: ConditionScope,
 ): string {
-  const takesEmpty = patterns.get(pattern).test('') === matches;
-  if (subject === EMPTY) return String(takesEmpty);
+  const takes = (text: string): boolean => patterns.get(pattern).test(text) === matches;
+  const takesEmpty = takes('');
+  if (subject.constant !== undefined) return String(takes(subject.constant));
   if (isNull(subject) || (subject.kind !== 'string' && subject.isTag !== true)) return NEVER;
   const sql = `${matches ? '' : 'not '}regexp_matches(${tagText(subject)}, ${quoted(pattern)})`;
   return takesEmpty && subject.isTag === true ? `(${sql} or ${subject.sql} is null)` : sql;

@@ -154,7 +154,7 @@ function pointsOf(
   { rows, resolve, where }: Input,
   groupTags: readonly string[],
   references: readonly Reference[],
-  { clock, patterns, precision }: Context,
+  { name: measurement, clock, patterns, precision }: Context,
 ): Rows {
   const cast = (reference: Reference): Value => castValue(resolve(reference), reference.cast);
   const within = (range: TimeRange): string[] => rangeSql(rows.time, range, tickOf(precision));
@@ -163,7 +163,7 @@ function pointsOf(
     return value.isTag === true ? value : NULL;
   };
   return {
-    ...filtered(rows, conditionSql(where, { clock, patterns, resolve: cast, within })),
+    ...filtered(rows, conditionSql(where, { measurement, clock, patterns, resolve: cast, within })),
     keys: groupTags.map(tagOf),
     // A series of a subquery has every tag that it is grouped by, even if the value is empty.
     values: references

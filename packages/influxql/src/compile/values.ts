@@ -12,6 +12,8 @@ export interface Value {
   readonly kind: FieldKind | undefined;
   /** In conditions, a tag that a series lacks is the empty string. */
   readonly isTag?: boolean;
+  /** In conditions, the string that a name stands for in all rows. */
+  readonly constant?: string;
   /** `fill(number)` is already applied, and the remaining NULLs stay. */
   readonly isFilled?: boolean;
   /**
