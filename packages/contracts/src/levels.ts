@@ -261,6 +261,8 @@ export const Level = {
   seedPieces: 40,
   /** The read leases on the mnode leader's host end with its Raft lease, so no successor waits for them. */
   leaderLeases: 40,
+  /** One change that can be undone may cover several supertables. */
+  sharedChanges: 40,
 } as const;
 
 /** The highest level that this build supports. */

@@ -43,11 +43,12 @@ import type { PointOptions } from './write/points/point-catalog.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
 import type { PointCounts } from './write/points/point-writer.ts';
 import type { TagInput } from './write/tables/bind-columns.ts';
+import { SharedChange } from './correct/shared-change.ts';
 import type { CoordinatorOptions } from './coordinator-options.ts';
 import { Logins } from './access/logins.ts';
 import { queryAlert, type AlertQuery } from './alerts/query-alert.ts';
 import { Queries } from './select/queries.ts';
-import { Sessions, clientOf } from './sessions/sessions.ts';
+import { Sessions, clientOf, contextWith } from './sessions/sessions.ts';
 import type { StatementParts } from './statements/dispatcher.ts';
 import { StatementBinder } from './statements/statement-binder.ts';
 import { StatementRunner } from './statements/statement-runner.ts';
@@ -168,6 +169,16 @@ export class Coordinator implements DataService {
 
   executeParsed(statement: Statement, text: string, context: RequestContext): Promise<SqlResult> {
     return this.#statements.executeParsed(statement, text, context);
+  }
+
+  async executeAsOneChange(
+    statements: readonly string[],
+    text: string,
+    context: GeneratedSqlContext,
+  ): Promise<void> {
+    const sharedChange = new SharedChange(text);
+    for (const sql of statements)
+      await this.execute(Buffer.from(sql), contextWith(context, { sharedChange }));
   }
 
   async query(sql: string, context: GeneratedSqlContext): Promise<QueryResult> {

@@ -72,6 +72,15 @@ export interface DataService extends SqlService {
    * is only listed and logged; for any other statement it must parse to the tree.
    */
   executeParsed(statement: Statement, text: string, context: RequestContext): Promise<SqlResult>;
+  /**
+   * Runs the deletes or `drop tables` to which a client's statement has been translated. They become
+   * one change for `undo`, which is listed with `text`.
+   */
+  executeAsOneChange(
+    statements: readonly string[],
+    text: string,
+    context: GeneratedSqlContext,
+  ): Promise<void>;
   /** Binds a statement without running it, and infers the open `types` of its parameters. */
   describe(
     statement: Describable,

@@ -14,6 +14,7 @@ import type {
 } from '@tdnode/common';
 import type { LoginClient, ResultColumn, SqlConnection, UserMeta } from '@tdnode/contracts';
 import type { BoundValue } from '@tdnode/sql';
+import type { SharedChange } from './correct/shared-change.ts';
 
 /**
  * The client and settings of one request. The service must not retain it after the result has
@@ -38,6 +39,8 @@ export interface RequestContext {
   readonly isTranslated?: boolean;
   /** The server deletes from its own tables, which no user should undo. */
   readonly isUnlisted?: boolean;
+  /** Set by the coordinator, for the statements of `executeAsOneChange`. */
+  readonly sharedChange?: SharedChange;
   /** If undefined, the user's. */
   readonly missingHistory?: MissingHistory | undefined;
   /** Aborted when the client disconnects, which cancels a running query. */

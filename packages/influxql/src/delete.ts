@@ -17,7 +17,7 @@ const EARLIEST = -(2n ** 63n) + 2n;
 
 /** Checks the condition against all measurements before it deletes from any. Throws TaosError and InfluxQueryError. */
 export async function runDelete(
-  { kind, sources, where }: Delete,
+  { kind, sources, where, text }: Delete,
   session: QuerySession,
 ): Promise<void> {
   const { data, nowMs } = session;
@@ -33,15 +33,14 @@ export async function runDelete(
   if (rest !== undefined && measurements.length > 0) refuseUnquotedValues(rest, measurements);
   // SQL's `delete` needs a condition.
   const times = kind === 'delete' ? { ...range, from: range.from ?? EARLIEST } : range;
-  const conditions = measurements.map((one) => [
-    tagConditionSql(rest, one, session),
-    ...rangeSql('_c0', times, tickOf(one.database.options.precision)),
-  ]);
-  const execute = (sql: string): Promise<unknown> => data.execute(Buffer.from(sql), context);
-  for (const [i, { table }] of measurements.entries()) {
-    if (allOf(conditions[i]!) === NEVER) continue;
-    await execute(statementOf(kind, table, conditions[i]!));
-  }
+  const statements = measurements.flatMap((one) => {
+    const conditions = [
+      tagConditionSql(rest, one, session),
+      ...rangeSql('_c0', times, tickOf(one.database.options.precision)),
+    ];
+    return allOf(conditions) === NEVER ? [] : statementOf(kind, one.table, conditions);
+  });
+  await data.executeAsOneChange(statements, text, context);
 }
 
 function statementOf(

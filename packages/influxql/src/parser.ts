@@ -7,7 +7,7 @@ import { InfluxSyntaxError, durationOf, unexpected, type Token } from './tokens.
  * with the values of `$name`. Throws InfluxSyntaxError.
  */
 export function parseInfluxQl(text: string, parameters?: string): InfluxStatement[] {
-  const parser = new Parser(boundTokensOf(text, parameters));
+  const parser = new Parser(text, boundTokensOf(text, parameters));
   const statements: InfluxStatement[] = [];
   for (;;) {
     while (parser.takeSign(';'));
@@ -52,13 +52,15 @@ function negated(operand: Expression): Expression {
 }
 
 class Parser {
+  readonly #text: string;
   readonly #tokens: readonly Token[];
   #next = 0;
   #nesting = 0;
   /** The most operators on a path from the expression parsed last to one of its operands. */
   #height = 0;
 
-  constructor(tokens: readonly Token[]) {
+  constructor(text: string, tokens: readonly Token[]) {
+    this.#text = text;
     this.#tokens = tokens;
   }
 
@@ -81,10 +83,11 @@ class Parser {
   }
 
   statement(): InfluxStatement {
+    const start = this.#token.at;
     if (this.#take('select')) return this.#select();
     if (this.#take('show')) return this.#show();
-    if (this.#take('delete')) return this.#delete('delete');
-    if (this.#take('drop', 'series')) return this.#delete('dropSeries');
+    if (this.#take('delete')) return this.#delete('delete', start);
+    if (this.#take('drop', 'series')) return this.#delete('dropSeries', start);
     const kind = this.#take('create') ? 'create' : this.#take('drop') ? 'drop' : undefined;
     if (kind === undefined) this.fail('SELECT, DELETE, SHOW, CREATE, DROP');
     if (kind === 'drop' && this.#take('measurement'))
@@ -99,11 +102,11 @@ class Parser {
     };
   }
 
-  #delete(kind: Delete['kind']): Delete {
+  #delete(kind: Delete['kind'], start: number): Delete {
     const sources = this.#take('from') ? this.#sources() : [];
     const where = this.#take('where') ? this.#expression(0) : undefined;
     if (sources.length === 0 && where === undefined) this.fail('FROM, WHERE');
-    return { kind, sources, where };
+    return { kind, text: this.#text.slice(start, this.#token.at), sources, where };
   }
 
   #nested<T>(parse: () => T): T {

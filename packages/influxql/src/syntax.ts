@@ -94,6 +94,8 @@ export interface Show {
 /** `delete` of points, and `drop series`. */
 export interface Delete {
   readonly kind: 'delete' | 'dropSeries';
+  /** As the client wrote it. */
+  readonly text: string;
   /** Empty means all measurements. */
   readonly sources: readonly Source[];
   readonly where: Expression | undefined;

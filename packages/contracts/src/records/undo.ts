@@ -70,6 +70,8 @@ export const undoable = struct({
   ...undoableFields,
   /** Only for the vgroups that an undo has read to their end. */
   remainders: since(Level.undoProgress, list(undoRemainder)),
+  /** It covers further tables or supertables, which it does not list. `table` is only the first. */
+  isShared: since(Level.sharedChanges, bool),
 });
 
 /** See `undoable`. */

@@ -8,6 +8,7 @@ import {
   maybe,
   nothing,
   optional,
+  since,
   string,
   struct,
   u16,
@@ -34,7 +35,12 @@ export const undoCalls = service('feed', {
     ...options,
     // A repeated call would leave an entry without rows.
     isIdempotent: false,
-    request: struct({ db: string, ...undoableFields }),
+    request: struct({
+      db: string,
+      ...undoableFields,
+      /** The id of a change with the same kind of effect, to which this statement is added. */
+      joins: since(Level.sharedChanges, f64),
+    }),
     response: union({ listed: variant(0, { id: f64 }), refused: variant(1, { reason: string }) }),
   }),
   /** Corrects the count of a listed statement. Returns false if it was purged while it ran. */

@@ -20,6 +20,7 @@ import type { RunningQuery } from '../sessions/running-work.ts';
 import type { ZonedSession } from '../sessions/sessions.ts';
 import { TableAccess } from '../tables/table-access.ts';
 import { narrowedForStrings } from './conditions.ts';
+import type { SharedChange } from './shared-change.ts';
 import { UndoEntry } from './undo-entry.ts';
 
 /** A statement that finds what it changes by a condition. */
@@ -29,6 +30,7 @@ export type ChangeByCondition = Delete | Update | DropTables;
 export interface CorrectionRun {
   /** See `RequestContext`. */
   readonly isUnlisted: boolean;
+  readonly sharedChange?: SharedChange | undefined;
   readonly select: SelectEnvironment;
   readonly text: string;
   readonly query: Pick<RunningQuery, 'account' | 'outliveClient' | 'progress'>;
@@ -55,7 +57,7 @@ export interface Correction {
 export async function openCorrection(
   statement: ChangeByCondition,
   session: ZonedSession,
-  { select: shared, text: sql, query, isUnlisted }: CorrectionRun,
+  { select: shared, text: sql, query, isUnlisted, sharedChange }: CorrectionRun,
 ): Promise<Correction> {
   const { account } = query;
   const { table: name, where } = statement;
@@ -79,7 +81,7 @@ export async function openCorrection(
     access: await TableAccess.openFor(table, { user: session.user, account }, environment),
     query,
     undo: new UndoEntry(
-      { verb: statement.kind, table, user: session.user, sql, isUnlisted },
+      { verb: statement.kind, table, user: session.user, sql, isUnlisted, sharedChange },
       environment,
     ),
     warnings,

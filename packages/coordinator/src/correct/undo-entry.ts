@@ -2,6 +2,7 @@ import { TaosError, errorMessageOf, type Column, type TagValue } from '@tdnode/c
 import { Level, type RetaggedTable, type UndoEffect } from '@tdnode/contracts';
 import type { PlanTable } from '@tdnode/query';
 import type { SelectEnvironment } from '../select/select.ts';
+import type { ChangePart, SharedChange } from './shared-change.ts';
 
 /** The earlier tags of one `update` are stored in the mnode, which limits their size. */
 const TAG_BYTES_MAX = 1024 * 1024;
@@ -18,6 +19,7 @@ export interface ListedStatement {
   readonly sql: string;
   /** See `RequestContext`. */
   readonly isUnlisted: boolean;
+  readonly sharedChange: SharedChange | undefined;
 }
 
 /**
@@ -31,6 +33,8 @@ export class UndoEntry {
   refusal: string | undefined;
   readonly #statement: ListedStatement;
   readonly #environment: SelectEnvironment;
+  /** The shared change that this statement is added to, as the statements before it have left it. */
+  readonly #earlier: ChangePart | undefined;
   #listedRows = 0;
   #listedAt = 0;
   #changedRows = 0;
@@ -42,6 +46,8 @@ export class UndoEntry {
   constructor(statement: ListedStatement, environment: SelectEnvironment) {
     this.#statement = statement;
     this.#environment = environment;
+    if (environment.featureLevel() >= Level.sharedChanges)
+      this.#earlier = statement.sharedChange?.get(statement.verb, statement.table.db);
   }
 
   /** Lists the statement, which is about to change this many rows or tables in each of these vgroups. */
@@ -77,11 +83,15 @@ export class UndoEntry {
   async end(): Promise<void> {
     if (this.#tagBytes > 0) return this.#listTags();
     const { mnode, clock } = this.#environment;
+    const { verb, table, sharedChange } = this.#statement;
+    const { id } = this;
+    if (id === 0) return;
+    const rows = this.#changedRows + (this.#earlier?.id === id ? this.#earlier.rows : 0);
+    sharedChange?.set(verb, table.db, { id, rows });
     const isAsListed = this.#changedRows === this.#listedRows;
-    if (this.id === 0 || (isAsListed && clock.monotonic() - this.#listedAt < BRIEF_MS)) return;
-    const request = { db: this.#statement.table.db, id: this.id, rows: this.#changedRows };
+    if (isAsListed && clock.monotonic() - this.#listedAt < BRIEF_MS) return;
     try {
-      if (await mnode.feed.endUndoable(request)) return;
+      if (await mnode.feed.endUndoable({ db: table.db, id, rows })) return;
       this.id = 0;
       this.refusal = 'it was purged while it ran';
     } catch (error) {
@@ -106,11 +116,15 @@ export class UndoEntry {
       this.refusal = 'the cluster is not upgraded yet';
       return;
     }
-    const { table, user, sql } = this.#statement;
+    const { table, user, sharedChange } = this.#statement;
+    const { sql } = sharedChange ?? this.#statement;
     const { db, uid, name, schemaUid = uid } = table;
     const request = { db, table: { uid, name }, schemaUid, user, sql, vgIds: [...vgIds], effect };
     try {
-      const response = await mnode.feed.beginUndoable(request);
+      const response = await mnode.feed.beginUndoable({
+        ...request,
+        ...(this.#earlier && { joins: this.#earlier.id }),
+      });
       if (response.kind === 'listed') this.id = response.id;
       else this.refusal = response.reason;
     } catch (error) {

@@ -292,6 +292,7 @@ export class Dispatcher {
         text,
         checkPipe,
         isUnlisted: context.isUnlisted === true,
+        sharedChange: context.sharedChange,
       };
       return await executeLongStatement(statement, session, environment);
     } catch (error) {

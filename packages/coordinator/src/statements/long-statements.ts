@@ -17,6 +17,7 @@ import type {
 import { checkDatabase } from '../check/check-database.ts';
 import type { PipeCheck } from '../coordinator-options.ts';
 import { executeInsertSelect, type CopyEnvironment } from '../copy/insert-select.ts';
+import type { CorrectionRun } from '../correct/correction.ts';
 import { executeCorrection, explainCorrection } from '../correct/execute-correction.ts';
 import { flushReplicas } from '../flush/flush-replicas.ts';
 import { vgroupsById, vgroupsOfDatabase } from '../flush/named-vgroups.ts';
@@ -39,12 +40,9 @@ export type LongStatement =
   | CheckPipe;
 
 /** What one run of such a statement has. */
-export interface LongEnvironment extends CopyEnvironment {
-  readonly text: string;
+export interface LongEnvironment extends CopyEnvironment, CorrectionRun {
   readonly query: RunningQuery;
   readonly checkPipe: PipeCheck | undefined;
-  /** See `RequestContext`. */
-  readonly isUnlisted: boolean;
 }
 
 /** Runs a statement whose rights have been checked. Throws TaosError. */

@@ -4,19 +4,20 @@ import { openCorrection, selectFrom } from '../correct/correction.ts';
 import { MatchColumn, readMatches } from '../correct/matches.ts';
 import { positionsOf, type EarlierRows } from './earlier-rows.ts';
 import { isSameCell } from './earlier-values.ts';
-import type { UndoRun } from './undo-run.ts';
+import { areStates, type UndoRun } from './undo-run.ts';
 import { conditionFor } from './undo-update.ts';
 
 /** Finds out which rows of a page lack their earlier values, since a write only counts those that it leaves out. */
 export async function noteAbsentRows(run: UndoRun, rows: EarlierRows): Promise<void> {
-  const { progress, counts, table, session, environment } = run;
+  const { progress, counts, session, environment } = run;
+  const { db, name, stableName = name, schemaUid } = rows.tables[0]!.meta;
   // The states of a rollup follow from the rows, or have nothing that could replace them.
-  if (progress === undefined || rows.tables[0]!.meta.schemaUid !== run.change.schemaUid) return;
+  if (progress === undefined || areStates(run, schemaUid)) return;
   const { before, after, columns } = rows;
   // No value reaches the client, so the right to write is enough.
   const reader = { ...session, user: 'root' };
   const correction = await openCorrection(
-    build.deleteFrom(table, build.bool(true)),
+    build.deleteFrom(run.table ?? { db, name: stableName }, build.bool(true)),
     reader,
     environment,
   );

@@ -1,45 +1,62 @@
 import { vectorValue, type Batch, type TagValue } from '@tdnode/common';
+import type { TableMeta } from '@tdnode/contracts';
 import { build } from '@tdnode/sql';
 import { executeSelect } from '../select/select.ts';
 import { inGroups } from '../tables/table-reader.ts';
 import type { UndoRun } from './undo-run.ts';
 
+/** The restored child tables of one supertable. */
+interface Restored {
+  readonly first: TableMeta;
+  /** By `seriesKey`. */
+  readonly names: Map<string, string>;
+}
+
+/** The child tables that an undo has brought back, or given their earlier tags. */
+export class RestoredSeries {
+  readonly #bySupertable = new Map<number, Restored>();
+
+  add(table: TableMeta, tags: readonly TagValue[]): void {
+    const restored = this.#bySupertable.get(table.schemaUid) ?? { first: table, names: new Map() };
+    this.#bySupertable.set(table.schemaUid, restored);
+    restored.names.set(seriesKey(tags), table.name);
+  }
+
+  /** Returns a warning if a table that was created since the change has the tags of one of these. */
+  async findDivided(run: UndoRun): Promise<string[]> {
+    const pairs: string[] = [];
+    for (const restored of this.#bySupertable.values())
+      for await (const pair of dividedPairs(run, restored)) pairs.push(pair);
+    if (pairs.length === 0) return [];
+    return [
+      `${pairs.length} series are divided, because a table with the earlier tags was created meanwhile, such as ${pairs[0]}; copy the newer table's rows with insert … select, and drop it`,
+    ];
+  }
+}
+
 /** A string that is equal for the tables of one series. */
-export function seriesKey(tags: readonly TagValue[]): string {
+function seriesKey(tags: readonly TagValue[]): string {
   return tags
     .map((tag) => (tag instanceof Uint8Array ? Buffer.from(tag).toString('hex') : String(tag)))
     .join();
 }
 
-/**
- * A schemaless sender that went on with the earlier tags has got a new table. Returns a warning if
- * one has the tags of a table in `restored`, which has names by `seriesKey`.
- */
-export async function findDividedSeries(
-  run: UndoRun,
-  restored: ReadonlyMap<string, string>,
-): Promise<string[]> {
-  const { table, database, change, session } = run;
+async function* dividedPairs(run: UndoRun, { first, names }: Restored): AsyncGenerator<string> {
+  const { database, change, session } = run;
   const { select: environment, account } = run.environment;
-  if (restored.size === 0) return [];
-  const supertable = build.table({ db: database.name, name: table.stableName ?? table.name });
-  const select = build.select([build.TBNAME, ...build.columns(table.schema.tags)], supertable, {
+  const supertable = build.table({ db: database.name, name: first.stableName ?? first.name });
+  const select = build.select([build.TBNAME, ...build.columns(first.schema.tags)], supertable, {
     tagsOnly: true,
   });
   const { batches } = await executeSelect(select, session, environment, account);
-  const pairs: string[] = [];
   for await (const batch of batches) {
-    const twins = twinsIn(batch, restored);
-    for (const names of inGroups([...twins.keys()]))
-      for (const meta of await environment.mnode.tables(database.name, names))
+    const twins = twinsIn(batch, names);
+    for (const some of inGroups([...twins.keys()]))
+      for (const meta of await environment.mnode.tables(database.name, some))
         // Changes take their ids from the uids.
         if (meta !== undefined && meta.uid > change.id)
-          pairs.push(`${twins.get(meta.name)} and ${meta.name}`);
+          yield `${twins.get(meta.name)} and ${meta.name}`;
   }
-  if (pairs.length === 0) return [];
-  return [
-    `${pairs.length} series are divided, because a table with the earlier tags was created meanwhile, such as ${pairs[0]}; copy the newer table's rows with insert … select, and drop it`,
-  ];
 }
 
 /** By the name of each other table with the same tags, that of the restored one. */

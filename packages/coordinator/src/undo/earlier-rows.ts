@@ -1,9 +1,16 @@
 /** Reads the rows of a change from the undo logs of its database. */
-import { assert, type Batch, type Column, type F64Vector, type VgId } from '@tdnode/common';
+import {
+  assert,
+  isStateTableName,
+  type Batch,
+  type Column,
+  type F64Vector,
+  type VgId,
+} from '@tdnode/common';
 import type { TableMeta, UndoRows } from '@tdnode/contracts';
 import { takeBatch } from '@tdnode/query';
 import { undoPages, type Outcome } from './undo-pages.ts';
-import { currentTables, type UndoRun } from './undo-run.ts';
+import { areStates, currentTables, type UndoRun } from './undo-run.ts';
 
 /**
  * Earlier rows of tables that still exist, and have one schema.
@@ -59,10 +66,14 @@ async function* rowsOfVgroup(run: UndoRun, vgId: VgId): AsyncGenerator<EarlierRo
 }
 
 async function withCurrentTables(
-  { change, database, environment, counts, progress }: UndoRun,
+  run: UndoRun,
   page: UndoRows,
   vgId: VgId,
 ): Promise<EarlierRows | undefined> {
+  const { database, environment, counts, progress } = run;
+  // The database no longer lists a rollup that is dropped.
+  const isCounted =
+    !areStates(run, page.schemaUid) && !isStateTableName(page.tables[0]?.name ?? '');
   const metas = await currentTables(environment.select, database.name, page.tables);
   const tables: EarlierRows['tables'][number][] = [];
   const kept: number[] = [];
@@ -79,7 +90,7 @@ async function withCurrentTables(
     }
     if (meta !== undefined && pending > 0) tables.push({ meta, rows: pending });
     // The states of rollups are not counted.
-    if (page.schemaUid === change.schemaUid) {
+    if (isCounted) {
       counts.returned += rows - pending;
       if (meta === undefined) counts.dropped += pending;
     }

@@ -1,7 +1,7 @@
 /** Brings deleted rows back, and the windows of rollups that can no longer be computed from rows. */
 import { ErrorCode, TaosError, assert } from '@tdnode/common';
 import type { EarlierRows } from './earlier-rows.ts';
-import type { UndoRun } from './undo-run.ts';
+import { areStates, type UndoRun } from './undo-run.ts';
 import { ownTables, restoreRows, writeRows } from './write-rows.ts';
 
 const POLL_MS = 200;
@@ -12,7 +12,7 @@ const ROLLUP_WAIT_MS = 180_000;
 export async function undoDeletedRows(run: UndoRun, rows: EarlierRows): Promise<void> {
   assert(rows.after === undefined, 'the undo rows of a delete must have no new values');
   const { schemaUid } = rows.tables[0]!.meta;
-  if (schemaUid === run.change.schemaUid) return restoreRows(run, rows, ownTables(run, rows));
+  if (!areStates(run, schemaUid)) return restoreRows(run, rows, ownTables(run, rows));
   await awaitRollup(run, schemaUid, rows);
   await writeRows(run, rows, ownTables(run, rows));
 }

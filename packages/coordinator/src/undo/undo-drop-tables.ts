@@ -1,9 +1,9 @@
 import { SHORT_STATEMENT_ITERATIONS, withWarnings, yieldToEventLoop } from '@tdnode/common';
 import type { SqlResult } from '../sql-service.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
-import { findDividedSeries, seriesKey } from './divided-series.ts';
+import { TableReader } from '../tables/table-reader.ts';
+import { RestoredSeries } from './divided-series.ts';
 import type { UndoRun } from './undo-run.ts';
-import { readTags } from './undo-tags.ts';
 
 /** A sender that went on would have taken such a name again, so these need no comparison of tags. */
 const HASHED_NAME = /^t_[0-9a-f]{32}$/u;
@@ -22,7 +22,8 @@ export async function undoDropTables(run: UndoRun): Promise<SqlResult> {
 async function runSteps(run: UndoRun): Promise<string[]> {
   const { database, change, counts } = run;
   const { select, account, query } = run.environment;
-  const series = new Map<string, string>();
+  const series = new RestoredSeries();
+  const reader = new TableReader(database.name, select, account);
   let renamed = 0;
   let example = '';
   for (;;) {
@@ -35,7 +36,7 @@ async function runSteps(run: UndoRun): Promise<string[]> {
       return [
         ...lossWarnings(lost),
         ...renameWarnings(renamed, example),
-        ...(await findDividedSeries(run, series)),
+        ...(await series.findDivided(run)),
       ];
     counts.restored += restored.length;
     query.progress = `${counts.restored} tables`;
@@ -47,7 +48,10 @@ async function runSteps(run: UndoRun): Promise<string[]> {
     const named = restored.filter(
       ({ name, newName }) => name === newName && !HASHED_NAME.test(name),
     );
-    for (const [name, tags] of await readTags(run, named)) series.set(seriesKey(tags), name);
+    for await (const group of reader.groups(named.map(({ name }) => name))) {
+      const tags = await reader.tags(group);
+      for (const table of group.tables) series.add(table, tags.get(table.name) ?? []);
+    }
     await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
   }
 }

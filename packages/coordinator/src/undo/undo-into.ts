@@ -2,7 +2,7 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { printNewTable, printTableName } from '@tdnode/sql';
 import type { EarlierRows } from './earlier-rows.ts';
-import { undoFailed, type UndoRun } from './undo-run.ts';
+import { namedTable, undoFailed, type UndoRun } from './undo-run.ts';
 import { readTags } from './undo-tags.ts';
 import { restoreRows } from './write-rows.ts';
 
@@ -14,7 +14,8 @@ export async function openUndoCopy(
   run: UndoRun,
   target: { readonly db: string; readonly name: string },
 ): Promise<(rows: EarlierRows) => Promise<void>> {
-  const { table, session, environment } = run;
+  const { session, environment } = run;
+  const table = namedTable(run);
   const { mnode } = environment.select;
   const { db, name } = target;
   if ((await mnode.tables(db, [name]))[0] !== undefined)

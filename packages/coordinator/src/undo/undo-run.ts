@@ -1,5 +1,5 @@
 /** What the parts of one `undo` share: its change, its tables, and the count of what came back. */
-import { invalidOperation } from '@tdnode/common';
+import { assert, invalidOperation } from '@tdnode/common';
 import type { DbMeta, TableMeta, Undoable } from '@tdnode/contracts';
 import type { CopyEnvironment } from '../copy/insert-select.ts';
 import type { CorrectionRun } from '../correct/correction.ts';
@@ -64,14 +64,26 @@ export class UndoCounts {
 export interface UndoRun {
   readonly change: Undoable;
   readonly database: DbMeta;
-  /** The table or supertable that the change named, as it is now. */
-  readonly table: TableMeta;
+  /** The table or supertable that the change named, as it is now. A shared change has none. */
+  readonly table: TableMeta | undefined;
   /** In dialect 3, which compares table names exactly. */
   readonly session: ZonedSession;
   readonly environment: UndoEnvironment;
   readonly counts: UndoCounts;
   /** Undefined for a copy into another table, and below level `undoProgress`. */
   readonly progress?: UndoProgress | undefined;
+}
+
+/** The table of a change that is not shared. */
+export function namedTable({ table }: UndoRun): TableMeta {
+  assert(table !== undefined, 'only deletes and drops of tables can share a change');
+  return table;
+}
+
+/** Whether earlier rows with this schema are the states of a rollup, which a delete saves with its rows. */
+export function areStates({ change, database }: UndoRun, schemaUid: number): boolean {
+  if (change.isShared !== true) return schemaUid !== change.schemaUid;
+  return (database.rollups ?? []).some(({ uid }) => uid === schemaUid);
 }
 
 /** Looks up tables by uid, each with the name that it probably has. A dropped one is undefined. */

@@ -12,11 +12,11 @@ import { readMatches } from '../correct/matches.ts';
 import { withSteps } from '../correct/send-steps.ts';
 import { timesOf, type EarlierRows } from './earlier-rows.ts';
 import { EarlierValues } from './earlier-values.ts';
-import type { UndoRun } from './undo-run.ts';
+import { namedTable, type UndoRun } from './undo-run.ts';
 
 /** Returns the function that undoes one page of the update. Both throw TaosError. */
 export async function openUpdateUndo(run: UndoRun): Promise<(rows: EarlierRows) => Promise<void>> {
-  const allRows = build.deleteFrom(run.table, build.bool(true));
+  const allRows = build.deleteFrom(namedTable(run), build.bool(true));
   const correction = await openCorrection(allRows, run.session, run.environment);
   return (rows) => undoPage(run, correction, rows);
 }

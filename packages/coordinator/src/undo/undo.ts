@@ -70,6 +70,10 @@ export async function executeUndo(
     throw undoFailed(`change ${id} is no dropped column; for another table, write: into <table>`);
   if (effect.kind === 'tags' && into !== undefined)
     throw undoFailed(`change ${id} has set tags, which return only to their own tables`);
+  if (change.isShared === true && into !== undefined)
+    throw undoFailed(
+      `change ${id} has rows of several supertables, which return only to their own tables`,
+    );
   const [dropped] = droppedColumns;
   // The rows would be written without that column, and lose the values that its own undo needs.
   if (effect.kind === 'rows' && into === undefined && dropped !== undefined)
@@ -136,8 +140,9 @@ async function openRun(
     throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
       detail: `database ${db} was dropped or renamed meanwhile`,
     });
-  const [table] = await currentTables(environment.select, db, [change.table]);
-  if (table === undefined)
+  const named = change.isShared === true ? [] : [change.table];
+  const [table] = await currentTables(environment.select, db, named);
+  if (table === undefined && named.length > 0)
     throw undoFailed(`table ${change.table.name} is dropped; undrop it first`);
   const counts = new UndoCounts();
   return { change, database, table, session: { ...session, dialect: 3 }, environment, counts };
@@ -166,8 +171,11 @@ async function undoRows(
   if (run.progress !== undefined) counts.acceptPresent();
   const lostVgIds = page.value;
   // A delete's count includes the rows that only a rollup had.
-  const hasRollup =
-    effect.verb === 'delete' && rollupsOfSchema(database, change.schemaUid).length > 0;
+  const rollups =
+    change.isShared === true
+      ? (database.rollups ?? [])
+      : rollupsOfSchema(database, change.schemaUid);
+  const hasRollup = effect.verb === 'delete' && rollups.length > 0;
   if (lostVgIds.length === 0 && (hasRollup || counts.total >= effect.rows)) return [];
   const where = lostVgIds.length === 0 ? 'the vgroups' : `vgroup ${lostVgIds.join(', ')}`;
   return [
@@ -200,10 +208,11 @@ async function restorerOf(
   return verb === 'update' ? openUpdateUndo(run) : (rows) => undoDeletedRows(run, rows);
 }
 
-function leftOut({ change: { id, effect }, counts }: UndoRun): string[] {
+function leftOut({ change: { id, effect, isShared }, counts }: UndoRun): string[] {
   const noun = effect.kind === 'rows' ? 'rows' : 'tables';
   const { rewritten, expired, dropped } = counts;
-  const copy = noun === 'rows' ? `; for their earlier values, run: undo ${id} into <table>` : '';
+  const canCopy = noun === 'rows' && isShared !== true;
+  const copy = canCopy ? `; for their earlier values, run: undo ${id} into <table>` : '';
   const warnings: string[] = [];
   if (rewritten > 0)
     warnings.push(`${rewritten} ${noun} have been changed since, and stay as they are${copy}`);

@@ -187,7 +187,9 @@ function purgeCounts(db: DbState, entries: readonly Dropped[]): SdbRecord[] {
 function changeRemovals(context: Context, db: DbState, uids: readonly number[]): SdbRecord[] {
   const purged = new Set(uids);
   const changes = [...db.undoables.values()].filter(
-    ({ table, schemaUid }) => purged.has(table.uid) || purged.has(schemaUid),
+    // A shared change has the rows of other supertables too.
+    ({ table, schemaUid, isShared }) =>
+      isShared !== true && (purged.has(table.uid) || purged.has(schemaUid)),
   );
   return changes.length === 0 ? [] : removalRecords(context, db, changes);
 }

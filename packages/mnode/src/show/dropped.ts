@@ -32,6 +32,9 @@ interface Listed {
   readonly change?: { id: number; user: string; rows: number; sql: string };
 }
 
+/** The name of a change that covers several supertables. */
+const SEVERAL_TABLES = '*';
+
 const NO_CHANGE = { id: NaN, user: '', rows: NaN, sql: '' };
 
 /** One row per dropped object and per change, newest first. */
@@ -95,8 +98,9 @@ function listedChanges(db: DbState, viewer: UserState): Listed[] {
   const counts = tablesByChange(db);
   // A condition or a new value may reveal the data.
   const mayRead = mayAccess(viewer, { db: db.name, right: 'read' });
-  return changes.map(({ id, madeAt: at, table, schemaUid, user, sql, effect }) => {
-    const common = { db: db.name, name: names.get(table.uid) ?? table.name, at };
+  return changes.map(({ id, madeAt: at, table, schemaUid, user, sql, effect, isShared }) => {
+    const name = isShared === true ? SEVERAL_TABLES : (names.get(table.uid) ?? table.name);
+    const common = { db: db.name, name, at };
     const change = { id, user, rows: NaN, sql: mayRead || user === viewer.name ? sql : '' };
     switch (effect.kind) {
       case 'rows':

@@ -173,10 +173,10 @@ export function undropLossRecords(
 }
 
 /** The records that end the losses of a delete whose rows are back. */
-export function undoLossRecords(context: Context, { id, schemaUid }: Undoable): SdbRecord[] {
+export function undoLossRecords(context: Context, { id }: Undoable): SdbRecord[] {
   const isBack = ({ undoId }: SourceLoss): boolean => undoId === id;
-  return lossReaders(context).flatMap(({ key, db, schema, stream: { source } }) => {
-    if (schema.uid !== schemaUid || source === undefined || !source.losses.some(isBack)) return [];
+  return lossReaders(context).flatMap(({ key, db, stream: { source } }) => {
+    if (source === undefined || !source.losses.some(isBack)) return [];
     // The query may be reading the last returned rows right now, and still skip them.
     const outdated = source.losses.filter(isBack);
     const renamed = outdated.filter(

@@ -7,6 +7,7 @@ import { droppedColumnOf } from '../sdb/kept-columns.ts';
 import { shownDatabases } from '../sdb/stranded.ts';
 import { undoLossRecords } from '../streams/loss-records.ts';
 import { resultsByTags } from '../streams/tag-readers.ts';
+import { mayConcern, withPart } from './shared-changes.ts';
 import {
   findUndoable,
   newUndoable,
@@ -20,10 +21,13 @@ import {
 export function undoService(context: Context): Service<typeof undoCalls> {
   return {
     async beginUndoable(request) {
-      const db = dbByName(context, request.db).name;
+      const { name: db, undoables } = dbByName(context, request.db);
       const reason = undoRefusal(context, request.vgIds);
       if (reason !== undefined) return { kind: 'refused', reason };
-      const undoable = newUndoable(context, request);
+      const earlier = undoables.get(request.joins ?? 0);
+      // If that change was purged or undone meanwhile, the rest of its statement becomes a new one.
+      const undoable =
+        earlier === undefined ? newUndoable(context, request) : withPart(earlier, request);
       await commit(context, [{ kind: 'putUndoable', db, undoable }]);
       return { kind: 'listed', id: undoable.id };
     },
@@ -45,7 +49,7 @@ export function undoService(context: Context): Service<typeof undoCalls> {
     async findUndoable({ id }) {
       const { db, undoable } = findUndoable(context, id);
       const droppedColumns = [...db.undoables.values()].flatMap((other) => {
-        const column = other.schemaUid === undoable.schemaUid ? droppedColumnOf(other) : undefined;
+        const column = mayConcern(undoable, other.schemaUid) ? droppedColumnOf(other) : undefined;
         return column === undefined ? [] : { id: other.id, name: column.name };
       });
       const later = [...db.undoables.values()].filter((other) => mayOverwrite(other, undoable));
@@ -84,8 +88,10 @@ export function undoService(context: Context): Service<typeof undoCalls> {
   };
 }
 
-function mayOverwrite(later: Undoable, { id, table, schemaUid }: Undoable): boolean {
-  if (later.id <= id || later.schemaUid !== schemaUid || later.effect.kind !== 'rows') return false;
+function mayOverwrite(later: Undoable, { id, table, schemaUid, isShared }: Undoable): boolean {
+  if (later.id <= id || later.effect.kind !== 'rows') return false;
+  if (isShared === true || later.isShared === true) return true;
+  if (later.schemaUid !== schemaUid) return false;
   return later.table.uid === table.uid || [later.table.uid, table.uid].includes(schemaUid);
 }
 
