@@ -263,6 +263,8 @@ export const Level = {
   leaderLeases: 40,
   /** One change that can be undone may cover several supertables. */
   sharedChanges: 40,
+  /** The undo of `drop tables` merges each table's successor into it. */
+  mergedSuccessors: 40,
 } as const;
 
 /** The highest level that this build supports. */

@@ -59,6 +59,7 @@ export { permanentReason, type SchemaState, type WantedTable } from './tables/en
 
 // For the packages `streams` and `pipes`, which read like a coordinator.
 export * from './tables/table-reader.ts';
+export { RowsHash } from './tables/rows-hash.ts';
 export { pipeSource } from './feed/feed-source.ts';
 export { TopicReader } from './feed/topic-reader.ts';
 export { Waker } from './feed/waker.ts';

@@ -79,13 +79,13 @@ test('the undo brings all rows back although the sender went on, through another
   await root.run('drop tables from m where true');
   expect(await sendMeters(south, 2, { second: 1 })).toEqual([]);
   const { rows, warning } = await root.ask('undo last');
-  expect([rows, warning]).toEqual([[[603]], expect.stringContaining('2 tables have new names')]);
+  expect([rows, warning]).toEqual([[[603]], expect.not.stringContaining('new names')]);
   expect(await sendMeters(south, 600, { second: 2 })).toEqual([]);
-  expect([await count(), (await root.run('show tables')).length]).toEqual([1205, 605]);
+  expect([await count(), (await root.run('show tables')).length]).toEqual([1205, 603]);
 });
 
-test('the undo warns of a series that has got a table of another name', async () => {
-  const { root, south } = await open(1);
+test('during an upgrade, the undo warns of a series that has got a second table', async () => {
+  const { root, south } = await open(1, { level: Level.mergedSuccessors - 1, dnodes: 2 });
   const longest = 'x'.repeat(192);
   const create = `create table ${longest} using m tags ('south', 'x')`;
   await root.run("create table mill using m tags ('south', 'mill')", create, DROP, create);

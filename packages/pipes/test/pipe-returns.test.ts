@@ -90,3 +90,29 @@ test('a column returns under another name after a new one has taken its copy', a
   expect(await column('w from a where v > 6')).toEqual([70, 80]);
   await end();
 });
+
+const MERGES = [
+  { clauses: '', successor: 'a' },
+  { clauses: '', successor: `t_${'0'.repeat(32)}` },
+  { clauses: 'with deletes', successor: 'a' },
+  { clauses: 'with deletes', successor: `t_${'0'.repeat(32)}` },
+].flatMap((merge) => [0, 1, 2].map((copied) => ({ ...merge, copied })));
+
+test.each(MERGES.map((merge, at) => ({ ...merge, db: `merged${at}` })))(
+  'a merged successor $successor leaves one copy $clauses, if the pipe has followed $copied steps',
+  async ({ db, clauses, successor, copied }) => {
+    const { here, paused, settles, column, end } = await begin(db, clauses);
+    const steps = [
+      'drop tables from m where site = 1',
+      `insert into ${successor} using m tags (1) values (${T + 1}, 3, 0) (${T + 2}, 4, 0)`,
+      'undo last',
+      `insert into a values (${T + 3}, 5, 0)`,
+    ];
+    for (const step of steps.slice(0, copied)) await here(step, `check pipe ${db}`);
+    await paused(...steps.slice(copied));
+    await settles('equal');
+    expect(await column('v from m order by v')).toEqual([0, 1, 3, 4, 5]);
+    expect(await column('v from a')).toEqual([0, 1, 3, 4, 5]);
+    await end();
+  },
+);

@@ -39,3 +39,34 @@ test('locked results still follow their source', async () => {
   );
   expect(await site.rows('select v from r')).toEqual([['longer']]);
 });
+
+test.each(
+  ['a', `t_${'0'.repeat(32)}`].flatMap((successor) =>
+    ['', 'partition by tbname', 'partition by g'].map((partition) => ({ successor, partition })),
+  ),
+)(
+  'results $partition count a merged successor $successor once',
+  async ({ successor, partition }) => {
+    const site = await openSite();
+    const select = `select _wstart as ts, sum(v) as v from m ${partition} interval(1h)`;
+    await site.run(put('a', [0, 1], [1, 2]), streamOf(select));
+    const undo = await site.change('drop tables from m where g = 1');
+    await site.run(`create table ${successor} using m tags (1)`, put(successor, [1, 20], [5, 30]));
+    await site.run(undo);
+    await site.run(put('a', [5.5, 4]));
+    expect(await site.rows('select v from r order by ts')).toEqual([[1], [20], [34]]);
+    expect(await site.health()).toMatchObject({ status: 'running' });
+  },
+);
+
+test('a rollup has the rows of a merged successor', async () => {
+  const site = await openSite();
+  await site.run(put('a', [0, 1], [1, 2]), 'create tsma hourly on m function(sum(v)) interval(1h)');
+  const undo = await site.change('drop tables from m where g = 1');
+  await site.run('create table a using m tags (1)', put('a', [1, 20], [5, 30]));
+  const sums = () => site.rows('select sum(v) from m interval(1h)');
+  await site.runBriefly(undo);
+  expect((await sums()).map((row) => row.at(-1))).toEqual([1, 20, 30]);
+  await site.run();
+  expect((await sums()).map((row) => row.at(-1))).toEqual([1, 20, 30]);
+});

@@ -129,7 +129,7 @@ function applySubmits(vnode: Vnode, checked: readonly CheckedSubmit[]): void {
   for (const { write, groups, tids, mark } of checked) {
     for (let i = 0; i < groups.length; i++) vnode.append(write.version, groups[i]!, tids[i]!);
     vnode.appliedVersion = write.version;
-    if (mark.copiedFrom !== 0) awaitFinal(vnode, write);
+    if (mark.copiedFrom !== 0 || mark.isToDropped) awaitFinal(vnode, write);
   }
 }
 
@@ -194,8 +194,8 @@ function makeEmpty(write: VnodeWrite): readonly Change[] {
 }
 
 /**
- * Delays a write's response until it is final. The mnode and pipes do not repeat what is
- * acknowledged, and only the vnode has tag values.
+ * Delays a write's response until it is final. The mnode, pipes and merges do not repeat what
+ * is acknowledged, and only the vnode has tag values.
  */
 function awaitFinal(vnode: Vnode, write: VnodeWrite): void {
   vnode.waiting.holdUntilFinal(write);
@@ -232,13 +232,14 @@ function checkSubmit(meta: Meta, write: VnodeWrite, bounds: TimeBounds): Checked
     if (trailer !== undefined) write.length = trailer.payloadBytes;
     const payload = payloadOf(write);
     const groups = readGroups(payload);
+    const mark = readMark(payload);
     const tids: Uint32Array[] = [];
     for (const group of groups) {
-      tids.push(checkGroup(meta, group));
-      checkTimes(meta, group, bounds);
+      tids.push(checkGroup(meta, group, mark.isToDropped));
+      if (!mark.isToDropped) checkTimes(meta, group, bounds);
     }
     if (trailer !== undefined) checkTags(meta, tids, trailer.tagHashes);
-    return { write, groups, tids, mark: readMark(payload) };
+    return { write, groups, tids, mark };
   } catch (error) {
     write.error = error;
     return undefined;

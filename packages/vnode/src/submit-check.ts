@@ -29,7 +29,7 @@ import { unknownTable, type Meta, type MetaSchema } from './meta/meta.ts';
  * Returns the tids of a group's tables. Throws if one is unknown or not writable, or the rows do
  * not fit the schema.
  */
-export function checkGroup(meta: Meta, group: PayloadGroup): Uint32Array {
+export function checkGroup(meta: Meta, group: PayloadGroup, isToDropped = false): Uint32Array {
   const schemas = schemasOf(meta, group);
   const unknown = schemas.indexOf(undefined);
   if (unknown >= 0) throw unknownTable(group.shared?.uids[unknown] ?? group.schemaUid);
@@ -37,9 +37,13 @@ export function checkGroup(meta: Meta, group: PayloadGroup): Uint32Array {
   for (let i = 0; i < tids.length; i++) {
     if (tids[i] === 0) throw unknownTable(group.uids[i]!);
   }
-  if (!meta.marks.isEmpty) {
+  if (!meta.marks.isEmpty || isToDropped) {
     for (const schema of schemas) meta.checkWritable(schema!.uid);
-    for (const uid of group.uids) meta.checkWritable(uid);
+    for (const uid of group.uids) {
+      if (!isToDropped) meta.checkWritable(uid);
+      // Another undo has brought it back, and these rows must not replace what it has got since.
+      else if (!meta.marks.hidden.has(uid)) throw unknownTable(uid);
+    }
   }
   for (const schema of schemas)
     if (group.schemaVersion !== (schema!.schema.version & 0xffff)) checkColumns(schema!, group);

@@ -15,6 +15,8 @@ const RULES = [undefined, ...SUBMIT_RULES] as const;
 const COLUMNS_AT = 12;
 const MODE_AT = 14;
 const RULE_AT = 15;
+/** The highest bit of the rule's byte. */
+const TO_DROPPED = 0x80;
 /** `undoId` in a mark with a sender, and otherwise `copiedFrom`. No pipe's write has a sender. */
 const ID_AT = 16;
 const SENDER_AT = 24;
@@ -31,6 +33,8 @@ export interface SubmitMark {
   readonly mode: SubmitMode;
   /** Overrides `update` for an `insert`. Only the leader acts on it, before it logs the rows. */
   readonly rule: SubmitRule | undefined;
+  /** The tables must be dropped, and the rows may have any age: `undo` copies them from the tables' successors. */
+  readonly isToDropped: boolean;
   /** The id of the database that a pipe has copied the rows from, or 0. */
   readonly copiedFrom: number;
   /** Unless `sender` is 0, a vnode applies each `number` of it once, like those of changes. */
@@ -43,6 +47,7 @@ export interface SubmitMark {
 const UNMARKED: SubmitMark = {
   mode: 'insert',
   rule: undefined,
+  isToDropped: false,
   copiedFrom: 0,
   sender: 0,
   number: 0,
@@ -62,7 +67,8 @@ export function readMark(payload: Uint8Array): SubmitMark {
   const id = view.getFloat64(ID_AT, true);
   return {
     mode: MODES[payload[MODE_AT]!]!,
-    rule: RULES[payload[RULE_AT]!],
+    rule: RULES[payload[RULE_AT]! & ~TO_DROPPED],
+    isToDropped: (payload[RULE_AT]! & TO_DROPPED) !== 0,
     copiedFrom: sender === 0 ? id : 0,
     sender,
     number: view.getFloat64(NUMBER_AT, true),
@@ -76,6 +82,7 @@ export function markSubmit(
   {
     mode = 'insert',
     rule,
+    isToDropped = false,
     copiedFrom = 0,
     sender = 0,
     number = 0,
@@ -86,7 +93,7 @@ export function markSubmit(
   const view = new DataView(marked.buffer);
   view.setUint32(0, SUBMIT_MARK_BYTES, true);
   marked[MODE_AT] = MODES.indexOf(mode);
-  marked[RULE_AT] = RULES.indexOf(rule);
+  marked[RULE_AT] = RULES.indexOf(rule) | (isToDropped ? TO_DROPPED : 0);
   view.setFloat64(ID_AT, sender === 0 ? copiedFrom : undoId, true);
   view.setFloat64(SENDER_AT, sender, true);
   view.setFloat64(NUMBER_AT, number, true);

@@ -27,7 +27,7 @@ import { copyCalls } from './copies.ts';
 import { feedOffsets } from './feed-position.ts';
 import { inflowCalls } from './inflows.ts';
 import { pipeCalls } from './pipes.ts';
-import { batchedDropCalls, undoCalls } from './undo.ts';
+import { batchedDropCalls, successorCalls, undoCalls } from './undo.ts';
 
 /** A topic as it was created, without its database. */
 export const topicFields = {
@@ -204,6 +204,7 @@ export const feedCalls = {
   ...copyCalls,
   ...undoCalls,
   ...batchedDropCalls,
+  ...successorCalls,
 };
 
 export type FeedService = Service<typeof feedCalls>;

@@ -123,6 +123,55 @@ export const batchedDropCalls = service('feed', {
   }),
 });
 
+const mergeOptions = { ...stepOptions, since: Level.mergedSuccessors };
+
+/**
+ * The steps of an undo of `drop tables` that merges successors: the tables that senders have created in
+ * place of the dropped ones. Served by the mnode leader. The caller checks the rights.
+ */
+export const successorCalls = service('feed', {
+  /** The next tables of a change that can return. Once there are none, `undropChildTables` ends it. */
+  tablesToUndrop: call({
+    ...mergeOptions,
+    request: struct({ db: string, id: f64 }),
+    response: list(struct({ uid: f64, name: string, vgId: u32, supertable: string })),
+  }),
+  /**
+   * Brings back tables that have no successor. `holderUid` is the table that the caller has seen under the
+   * old name, or 0. A table whose name has another holder by now stays dropped, since that may be a successor.
+   */
+  undropTables: call({
+    ...mergeOptions,
+    request: struct({ db: string, id: f64, tables: list(struct({ uid: f64, holderUid: f64 })) }),
+    response: list(struct({ uid: f64, newName: string })),
+  }),
+  /**
+   * Makes the writes to some tables of a vgroup wait for a few seconds, which a repeated call extends.
+   * Returns the id of the seal, or nothing while other tables of the vgroup are sealed.
+   */
+  sealSuccessors: call({
+    ...mergeOptions,
+    request: struct({ db: string, vgId: u32, uids: list(f64) }),
+    response: maybe(f64),
+  }),
+  /**
+   * Drops sealed successors and brings their predecessors back, in one commit. Changes no table, and returns
+   * nothing, if the seal was interrupted or one of the tables has changed.
+   */
+  replaceSuccessors: call({
+    ...mergeOptions,
+    request: struct({
+      db: string,
+      id: f64,
+      vgId: u32,
+      sealId: f64,
+      /** `from` and `to` are the stored times of the successor's first and last row. */
+      pairs: list(struct({ uid: f64, successor: likelyTable, from: f64, to: f64 })),
+    }),
+    response: list(struct({ uid: f64, newName: string })),
+  }),
+});
+
 /** A place in one replica's undo log. The replicas have the same rows, but in different files. */
 export const undoPosition = struct({
   dnodeId: count,

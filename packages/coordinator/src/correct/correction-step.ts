@@ -94,7 +94,13 @@ function tableRuns({ uids, order }: Step): { uids: number[]; rowFrom: number[] }
   return { uids: rowFrom.map((at) => uids[order[at]!]!), rowFrom: [...rowFrom, order.length] };
 }
 
-function writeVector(writer: SubmitWriter, column: Column, all: Vector, order: Uint32Array): void {
+/** Writes these rows of a vector as a column of the current group. */
+export function writeVector(
+  writer: SubmitWriter,
+  column: Column,
+  all: Vector,
+  order: Uint32Array,
+): void {
   if (all.kind === 'f64') return writer.numbers(column, all.data, order);
   const taken = takeRows(all, order);
   if (taken.kind !== 'str')

@@ -1,59 +1,125 @@
+import { retryAfterSplit } from '@tdnode/client';
 import { SHORT_STATEMENT_ITERATIONS, withWarnings, yieldToEventLoop } from '@tdnode/common';
+import { Level } from '@tdnode/contracts';
 import type { SqlResult } from '../sql-service.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
 import { TableReader } from '../tables/table-reader.ts';
 import { RestoredSeries } from './divided-series.ts';
-import type { UndoRun } from './undo-run.ts';
+import { HASHED_NAME, findSuccessors, type Predecessor } from './find-successors.ts';
+import { mergeSuccessors } from './merge-successors.ts';
+import { NOTHING_COPIED, type Pair } from './successor-rows.ts';
+import { undoFailed, type UndoRun } from './undo-run.ts';
 
-/** A sender that went on would have taken such a name again, so these need no comparison of tags. */
-const HASHED_NAME = /^t_[0-9a-f]{32}$/u;
+/** The pause after a step that has brought nothing back, as while another seal is in its way. */
+const RETRY_MS = 250;
+/** An abandoned seal ends after a few seconds, and so within this many pauses. */
+const MAX_IDLE_STEPS = 60;
 
-/** Undoes `drop tables`, in the mnode's steps. The last of them removes the change. Throws TaosError. */
+/** Undoes `drop tables`, in steps. The last of them removes the change. Throws TaosError. */
 export async function undoDropTables(run: UndoRun): Promise<SqlResult> {
   const { counts } = run;
   try {
-    const warnings = await runSteps(run);
+    const warnings = await new TablesUndo(run).runSteps();
     return withWarnings({ kind: 'affected', rows: counts.restored } as const, warnings);
   } catch (error) {
     throw afterProgress(error, `${counts.restored} tables were brought back before the error`);
   }
 }
 
-async function runSteps(run: UndoRun): Promise<string[]> {
-  const { database, change, counts } = run;
-  const { select, account, query } = run.environment;
-  const series = new RestoredSeries();
-  const reader = new TableReader(database.name, select, account);
-  let renamed = 0;
-  let example = '';
-  for (;;) {
-    account.throwIfAborted();
-    const { restored, lost } = await select.mnode.feed.undropChildTables({
-      db: database.name,
-      id: change.id,
-    });
-    if (restored.length === 0)
-      return [
-        ...lossWarnings(lost),
-        ...renameWarnings(renamed, example),
-        ...(await series.findDivided(run)),
-      ];
-    counts.restored += restored.length;
-    query.progress = `${counts.restored} tables`;
-    for (const { name, newName } of restored) {
-      if (name === newName) continue;
-      renamed++;
-      example ||= `${newName} for ${name}`;
+class TablesUndo {
+  readonly #run: UndoRun;
+  readonly #series = new RestoredSeries();
+  /** The tables that kept their names, and have yet to be added to `#series`. */
+  #named: string[] = [];
+  #renamed = 0;
+  #renameExample = '';
+
+  constructor(run: UndoRun) {
+    this.#run = run;
+  }
+
+  /** Returns the warnings. */
+  async runSteps(): Promise<string[]> {
+    const { database, change, environment } = this.#run;
+    const { mnode, featureLevel } = environment.select;
+    for (;;) {
+      if (featureLevel() >= Level.mergedSuccessors) await this.#returnWithSuccessors();
+      environment.account.throwIfAborted();
+      const { restored, lost } = await mnode.feed.undropChildTables({
+        db: database.name,
+        id: change.id,
+      });
+      if (restored.length === 0)
+        return [
+          ...lossWarnings(lost),
+          ...renameWarnings(this.#renamed, this.#renameExample),
+          ...(await this.#series.findDivided(this.#run)),
+        ];
+      for (const { name, newName } of restored) this.#count(name, newName);
+      await this.#endStep();
     }
-    const named = restored.filter(
-      ({ name, newName }) => name === newName && !HASHED_NAME.test(name),
-    );
-    for await (const group of reader.groups(named.map(({ name }) => name))) {
+  }
+
+  /** Brings back all tables that can return. */
+  async #returnWithSuccessors(): Promise<void> {
+    const { counts, environment } = this.#run;
+    const { clock } = environment.select;
+    for (let idleSteps = 0; idleSteps < MAX_IDLE_STEPS;) {
+      const before = counts.restored;
+      if (!(await retryAfterSplit(clock, () => this.#step()))) return;
+      await this.#endStep();
+      idleSteps = counts.restored > before ? 0 : idleSteps + 1;
+      if (idleSteps > 0) await clock.sleep(RETRY_MS);
+    }
+    throw undoFailed('the tables that have replaced the dropped ones keep changing; run it again');
+  }
+
+  /** Works on the next tables of one supertable. Returns false if there are none. */
+  async #step(): Promise<boolean> {
+    const { database, change, environment } = this.#run;
+    const { feed } = environment.select.mnode;
+    environment.account.throwIfAborted();
+    const key = { db: database.name, id: change.id };
+    const listed = await feed.tablesToUndrop(key);
+    if (listed.length === 0) return false;
+    const own = listed.filter(({ supertable }) => supertable === listed[0]!.supertable);
+    const names = new Map(own.map(({ uid, name }) => [uid, name]));
+    const predecessors = await findSuccessors(this.#run, own);
+    const tables = predecessors
+      .filter(({ successor }) => successor === undefined)
+      .map(({ table, holderUid }) => ({ uid: table.uid, holderUid }));
+    for (const { uid, newName } of await feed.undropTables({ ...key, tables }))
+      this.#count(names.get(uid)!, newName);
+    for await (const { uid, newName } of mergeSuccessors(this.#run, predecessors.flatMap(pairOf)))
+      this.#count(names.get(uid)!, newName);
+    return true;
+  }
+
+  #count(name: string, newName: string): void {
+    this.#run.counts.restored++;
+    if (name !== newName) {
+      this.#renamed++;
+      this.#renameExample ||= `${newName} for ${name}`;
+    }
+    // A sender that went on would have taken a hashed name again.
+    else if (!HASHED_NAME.test(name)) this.#named.push(name);
+  }
+
+  async #endStep(): Promise<void> {
+    const { database, counts, environment } = this.#run;
+    environment.query.progress = `${counts.restored} tables`;
+    const reader = new TableReader(database.name, environment.select, environment.account);
+    for await (const group of reader.groups(this.#named)) {
       const tags = await reader.tags(group);
-      for (const table of group.tables) series.add(table, tags.get(table.name) ?? []);
+      for (const table of group.tables) this.#series.add(table, tags.get(table.name) ?? []);
     }
+    this.#named = [];
     await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
   }
+}
+
+function pairOf({ table, successor }: Predecessor): Pair[] {
+  return successor === undefined ? [] : [{ predecessor: table, successor, copied: NOTHING_COPIED }];
 }
 
 function lossWarnings(tables: number): string[] {

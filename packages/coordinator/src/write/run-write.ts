@@ -64,6 +64,8 @@ export async function runWrite<Result>(
     if (await pausedForSplit(clock, failure, pauses++)) {
       source.recover(failure);
       round = 0;
+      // The pause may end with other tables, as when an undo replaces successors.
+      isRetry = false;
       continue;
     }
     if (isRetry || !source.recover(failure)) throw failure;

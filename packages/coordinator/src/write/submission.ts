@@ -38,7 +38,7 @@ export class Submission {
   #storedTables: Set<number> | undefined;
   #storedRows = 0;
   /** After an attempt with outdated tables that stored a part: the series that it left, and its error. */
-  #remainder: { readonly tagSum: number; readonly error: TaosError } | undefined;
+  #remainder: { readonly tagHashes: ReadonlySet<number>; readonly error: TaosError } | undefined;
   #discardedRows = 0;
 
   constructor(vnodes: Pick<VnodeService, 'write'>) {
@@ -66,7 +66,8 @@ export class Submission {
    */
   send(parts: readonly VgroupSubmit[]): Promise<TaosError | undefined> {
     // If series have exchanged their tables since, `storedTables` has left out the wrong rows.
-    if (this.#remainder !== undefined && this.#remainder.tagSum !== tagSumOf(parts))
+    // A stored series that has merely got another table is sent again, as its client would.
+    if (this.#remainder !== undefined && !haveAll(parts, this.#remainder.tagHashes))
       return Promise.reject(this.#remainder.error);
     const isAtomic = parts.length === 1 && this.#storedTables === undefined;
     return isAtomic ? failureOf(this.#write(parts[0]!)) : this.#sendAll(parts);
@@ -85,8 +86,8 @@ export class Submission {
       else throw outcome.reason;
     });
     const error = this.#combine(failures);
-    const tagSum = tagSumOf(parts.filter((_, i) => outcomes[i]!.status === 'rejected'));
-    this.#remainder = isStale(error) && this.#storedRows > 0 ? { tagSum, error } : undefined;
+    const tagHashes = tagHashesOf(parts.filter((_, i) => outcomes[i]!.status === 'rejected'));
+    this.#remainder = isStale(error) && this.#storedRows > 0 ? { tagHashes, error } : undefined;
     return error;
   }
 
@@ -127,9 +128,12 @@ export class Submission {
   }
 }
 
-/** Identifies the set of series in the payloads, whichever tables they have. */
-function tagSumOf(parts: readonly VgroupSubmit[]): number {
-  let sum = 0;
-  for (const hash of new Set(parts.flatMap(({ tagHashes = [] }) => tagHashes))) sum += hash;
-  return sum;
+/** Identifies the series in the payloads, whichever tables they have. */
+function tagHashesOf(parts: readonly VgroupSubmit[]): Set<number> {
+  return new Set(parts.flatMap(({ tagHashes = [] }) => tagHashes));
+}
+
+function haveAll(parts: readonly VgroupSubmit[], wanted: ReadonlySet<number>): boolean {
+  const present = tagHashesOf(parts);
+  return [...wanted].every((hash) => present.has(hash));
 }

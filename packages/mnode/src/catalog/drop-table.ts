@@ -72,6 +72,18 @@ export interface DropOrigin {
   readonly copiedFrom?: number;
   /** For a step of `drop tables`, whose tables are children of one supertable. */
   readonly step?: { readonly undoId: number | undefined };
+  /** For successors whose rows an undo has copied into their predecessors. */
+  readonly merge?: Merge;
+}
+
+/** How successors are dropped. */
+export interface Merge {
+  /** The change that is being undone. */
+  readonly undoId: number;
+  /** Nothing needs the successors, so they do not stay among the dropped tables. */
+  readonly isFinal: () => boolean;
+  /** The records that follow the drop in its commit. */
+  readonly records: () => readonly SdbRecord[];
 }
 
 /** Measures the tables that `find` returns for the continuous queries that read them, drops them, and returns them. */
@@ -94,19 +106,20 @@ export async function dropFound(
 export async function dropAll(
   context: Context,
   tables: readonly TableMeta[],
-  { copiedFrom = 0, step }: DropOrigin = {},
+  { copiedFrom = 0, step, merge }: DropOrigin = {},
   ranges: RowRanges = new Map(),
 ): Promise<void> {
   const emptied = emptiedVgroups(context, tables);
   const hides = levelInForce(stateOf(context)) >= Level.hiddenVgroups;
+  const isFinal = context.config.dropGraceMs === 0 || merge?.isFinal() === true;
   const records =
-    step === undefined
+    (step ?? merge) === undefined
       ? tables.map((table) => softDropRecord(context, table.db, table) ?? finalDrop(table))
-      : [stepRecord(context, tables, step.undoId)];
+      : [stepRecord(context, tables, { undoId: step?.undoId, isFinal })];
   for (const name of new Set(tables.map(({ db }) => db))) {
     const db = stateOf(context).dbs.get(name)!;
     protectRollups(db, tables);
-    const finalUids = context.config.dropGraceMs === 0 ? tables.map(({ uid }) => uid) : [];
+    const finalUids = isFinal ? tables.map(({ uid }) => uid) : [];
     records.push(...stateDropRecords(db, finalUids), ...finalDropNotes(context, db, tables));
   }
   const commands: VgroupCommand[] = [];
@@ -123,9 +136,12 @@ export async function dropAll(
   await commit(
     context,
     [
-      ...dropLossRecords(context, tables, ranges).map((one) => endingWithUndo(one, step?.undoId)),
+      ...dropLossRecords(context, tables, ranges).map((one) =>
+        endingWithUndo(one, (step ?? merge)?.undoId),
+      ),
       ...records,
       ...dropRemovalRecords(context, tables, copiedFrom),
+      ...(merge?.records() ?? []),
     ],
     commands,
   );
@@ -133,12 +149,12 @@ export async function dropAll(
 }
 
 function stepRecord(
-  { config, clock }: Context,
+  { clock }: Context,
   tables: readonly TableMeta[],
-  undoId: number | undefined,
+  { undoId, isFinal }: { readonly undoId: number | undefined; readonly isFinal: boolean },
 ): SdbRecord {
   const { db } = tables[0]!;
-  if (config.dropGraceMs === 0) return { kind: 'dropTables', db, tables };
+  if (isFinal) return { kind: 'dropTables', db, tables };
   const names = tables.map(({ name }) => name);
   const listed = undoId !== undefined && { undoId };
   return { kind: 'softDropChildren', db, names, droppedAt: clock.now(), ...listed };

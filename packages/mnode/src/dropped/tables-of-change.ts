@@ -42,16 +42,19 @@ export function nextTables(db: DbState, { id, effect }: Undoable): NextTables {
   return { entries, lost, orphan };
 }
 
-/** Gives each table its old name or, if another table has taken that, one with a suffix. */
+/** Gives each table its old name or, if another table has taken that, one with a suffix. The same commit frees the names `freed`. */
 export function withFreeNames(
   db: DbState,
   { id }: Undoable,
   entries: readonly Dropped[],
+  freed: ReadonlySet<string> = new Set(),
 ): Undropped[] {
   const given = new Set<string>();
+  const isTaken = (name: string): boolean =>
+    given.has(name) || (nameTaken(db, name) && !freed.has(name));
   return entries.map((entry) => {
     let { name } = entry;
-    for (let suffix = id; given.has(name) || nameTaken(db, name); suffix++) {
+    for (let suffix = id; isTaken(name); suffix++) {
       name = `${entry.name}_${suffix}`;
       if (Buffer.byteLength(name) > TABLE_NAME_MAX) name = `t${entry.id}_${suffix}`;
     }

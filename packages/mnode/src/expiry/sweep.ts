@@ -8,9 +8,10 @@ import {
 import { NO_STREAM_OWNER, type DroppedTable, type SdbRecord } from '@tdnode/contracts';
 import { isTransferKind } from '@tdnode/sql';
 import { finalDropNotes, softDropRecord } from '../catalog/soft-drop.ts';
-import { findVgroup, unavailabilityOf, type VgroupPlace } from '../cluster/view.ts';
+import { findVgroup, unavailabilityOf } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { tableMeta } from '../catalog/tables.ts';
+import { releaseSeal, sealRecord } from '../delivery/seals.ts';
 import { expiryRemovalRecords } from '../pipes/removals.ts';
 import { stateTablesOf } from '../rollups/state-tables.ts';
 import { schemaOfTable, type DbState, type VgroupState } from '../sdb/db-state.ts';
@@ -130,7 +131,8 @@ export class Sweep {
     const place = { db: this.#db, vgroup };
     if (expired.length > 0) await outlineStored(context);
     const uids = this.#droppable(vgroup, expired).map(({ uid }) => uid);
-    if (uids.length === 0) return;
+    // An undo may have sealed other tables. These are then left to the next sweep.
+    if (uids.length === 0 || vgroup.sealed.length > 0) return;
     try {
       const [failure] = await commit(context, [sealRecord(place, uids)]);
       if (failure !== undefined) throw failure;
@@ -196,15 +198,6 @@ export class Sweep {
       !this.#signal.aborted && findVgroup(stateOf(this.#context), vgroup.vgId)?.vgroup === vgroup
     );
   }
-}
-
-/** Lets the writes to a vgroup's sealed tables continue. */
-export async function releaseSeal(context: Context, place: VgroupPlace): Promise<void> {
-  await commit(context, [sealRecord(place, [])]);
-}
-
-function sealRecord({ db, vgroup }: VgroupPlace, uids: readonly number[]): SdbRecord {
-  return { kind: 'setSealed', db: db.name, vgId: vgroup.vgId, uids };
 }
 
 /** States need the name and the tags of their source table, also those of a rollup that can be undropped. */

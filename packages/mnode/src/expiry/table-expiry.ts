@@ -1,6 +1,7 @@
 import { allVgroups } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
-import { Sweep, releaseSeal } from './sweep.ts';
+import { leasedSealId, releaseSeal } from '../delivery/seals.ts';
+import { Sweep } from './sweep.ts';
 
 /** A sweep reads the index entries of all old tables, and makes writers reload their caches. */
 const SWEEP_INTERVAL_MS = 3_600_000;
@@ -22,9 +23,9 @@ export class TableExpiry {
   /** Does what is due. Calls must not overlap. */
   async step(nowMs: number): Promise<void> {
     const context = this.#context;
-    // No sweep is running, so these are left from an earlier term or a dropped database.
+    // No sweep is running, so these are left from an earlier term, a dropped database or a failed undo.
     const sealed = [...allVgroups(stateOf(context))].filter(
-      ({ vgroup }) => vgroup.sealed.length > 0,
+      ({ vgroup }) => vgroup.sealed.length > 0 && leasedSealId(context, vgroup) === undefined,
     );
     await Promise.all(sealed.map((place) => releaseSeal(context, place)));
     if (context.clock.monotonic() < this.#sweepAt) return;

@@ -16,6 +16,7 @@ import { dbByName } from '../catalog/databases.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { LogHolds } from '../delivery/log-holds.ts';
 import { batchedDropService } from '../dropped/batched-drops.ts';
+import { successorService } from '../dropped/successors.ts';
 import { inflowService } from '../inflows/inflow-service.ts';
 import { copyService, type SerializeDropWork } from '../pipes/copy-service.ts';
 import { RunningChanges } from '../inflows/running-changes.ts';
@@ -85,6 +86,7 @@ export class Feeds {
       ...pipeService(context),
       ...undoService(context),
       ...batchedDropService(context, serializeDropWork),
+      ...successorService(context, serializeDropWork),
       ...copyService(context, serializeDropWork),
       ...inflowService(context, this.inflowChanges),
     };

@@ -10,6 +10,7 @@ import {
   type Removal,
   type SdbRecord,
   type TableMeta,
+  type TimeRange,
 } from '@tdnode/contracts';
 import { parseStored } from '@tdnode/sql';
 import { stateOf, type Context } from '../context.ts';
@@ -49,9 +50,9 @@ export function removalRecords(
   { db, of }: { readonly db: DbState; readonly of: SchemaState },
   fields: Pick<Removal, 'part' | 'copiedFrom' | 'notBefore'>,
   tablesOf: () => readonly RemovedTable[] | undefined,
+  pipes = pipesCopyingRemovals(db, [of.name]),
 ): RecordOf<'putRemoval'>[] {
   if (isStateTableName(of.name)) return [];
-  const pipes = pipesCopyingRemovals(db, [of.name]);
   if (pipes.length === 0) return [];
   if (db.feed.removals.size >= REMOVALS_MAX)
     throw invalidOperation(
@@ -103,6 +104,30 @@ export function dropRemovalRecords(
       isSupertable ? childTables(db, of) : own,
     );
   });
+}
+
+/**
+ * The removals for merged successors whose names differ from their predecessors'. Each has a copy of its
+ * own, and its rows now reach the predecessor's copy too. A pipe with deletes drops the extra copy. Any
+ * other only deletes these times from it, since it may also have the history of an earlier table.
+ */
+export function mergeRemovalRecords(
+  context: Context,
+  place: { readonly db: DbState; readonly of: SchemaState },
+  successors: readonly (RemovedTable & TimeRange)[],
+): RecordOf<'putRemoval'>[] {
+  const { db, of } = place;
+  const from = Math.min(...successors.map((one) => one.from));
+  const to = Math.max(...successors.map((one) => one.to));
+  if (from > to) return [];
+  const withDeletes = pipesCopyingRemovals(db, [of.name]);
+  const others = pipesOf(db).filter((pipe) => !withDeletes.includes(pipe));
+  const fields = { part: { kind: 'rows', from, to }, copiedFrom: 0, notBefore: 0 } as const;
+  // The drop's removals are in the same commit, and have the usual ids.
+  return removalRecords(context, place, fields, () => successors, others).map((record) => ({
+    ...record,
+    removal: { ...record.removal, id: `${record.removal.id}.merged` },
+  }));
 }
 
 /** Tells pipes that the target's copies of these tables are no difference. */

@@ -8,6 +8,7 @@ import {
   type TableUser,
 } from '@tdnode/contracts';
 import { filterOfTable } from '@tdnode/query';
+import { tableMeta } from '../catalog/tables.ts';
 import { unavailabilityOf } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
 import type { DbState, VgroupState } from '../sdb/db-state.ts';
@@ -152,6 +153,13 @@ export async function lookedUpFor(
   const tableRights = new TableRights(stateOf(context), db, logins);
   const views = all.filter((view) => rights.every((right) => tableRights.hasView(view, right)));
   const viewReaders = views.map((view) => tableRights.readersOf(view));
-  const found = { database, tables: await usableTables(context, tableRights, rights, tables) };
+  const usable = await usableTables(context, tableRights, rights, tables);
+  // An undo may have put a table's predecessor in its place during that check.
+  for (const [at, table] of tables.entries()) {
+    const current = table !== undefined && usable[at] === undefined && tableMeta(db, table.name);
+    if (current && current.uid !== table.uid)
+      [usable[at]] = await usableTables(context, tableRights, rights, [current]);
+  }
+  const found = { database, tables: usable };
   return views.length === 0 ? found : { ...found, views, viewReaders };
 }

@@ -83,7 +83,7 @@ export interface VgroupState {
   /** Set when its last table is dropped; see `isHidden`. */
   hidesWhenEmpty: boolean;
   marks: VgroupMarks;
-  /** The uids of the tables whose writes wait for `TableExpiry`. */
+  /** The uids of the tables whose writes wait; see delivery/seals.ts. */
   sealed: readonly number[];
   readonly tagValues: TagValues;
 }

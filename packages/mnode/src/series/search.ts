@@ -51,6 +51,18 @@ export async function searchVgroups(
     if (answer.code === ErrorCode.TDB_TABLE_RECONFIGURE) throw answer;
     for (const one of inDoubt(context, db, vgroups[i]!, series)) one.failure = answer;
   }
+  // An undrop may have brought back the table of a series after its vgroup had answered.
+  const overtaken = series.filter(
+    ({ wanted, uid }, at) =>
+      uid === 0 && uidOfTable(db, wanted.name) !== question.preferredUids[at],
+  );
+  await searchVgroups(context, db, overtaken);
+}
+
+/** 0 if no table has this name. */
+function uidOfTable({ tables }: DbState, name: string): number {
+  const ordinal = tables.findText(name);
+  return ordinal < 0 ? 0 : tables.uid(ordinal);
 }
 
 function isBetter(uid: number, best: number, preferred: number): boolean {
@@ -58,16 +70,15 @@ function isBetter(uid: number, best: number, preferred: number): boolean {
   return best === 0 || uid === preferred || (best !== preferred && uid < best);
 }
 
-function questionOf({ tables }: DbState, series: readonly Sought[]): Question {
+function questionOf(db: DbState, series: readonly Sought[]): Question {
   const schemaUids = new Float64Array(series.length);
   const preferredUids = new Float64Array(series.length);
   const tagHashes = new Uint32Array(series.length);
   const offsets = new Uint32Array(series.length);
   const values = new ByteWriter(256);
   series.forEach(({ wanted, supertable }, at) => {
-    const named = tables.findText(wanted.name);
     schemaUids[at] = supertable.uid;
-    preferredUids[at] = named < 0 ? 0 : tables.uid(named);
+    preferredUids[at] = uidOfTable(db, wanted.name);
     tagHashes[at] = wanted.tagHash;
     offsets[at] = values.length;
     tagValues.write(values, wanted.tags, 0);

@@ -1,39 +1,12 @@
 /** Counts and hashes the rows of time spans. */
-import {
-  ValueHash,
-  freeBatch,
-  mayWiden,
-  type Batch,
-  type F64Vector,
-  type SqlType,
-} from '@tdnode/common';
+import { freeBatch, mayWiden, type Batch, type F64Vector, type SqlType } from '@tdnode/common';
 import { sliceBatch, takeBatch } from '@tdnode/query';
-import type { TableReader } from '@tdnode/coordinator';
+import { RowsHash, type TableReader } from '@tdnode/coordinator';
 import type { Layout, Span, SpanDigest } from '../protocol/calls.ts';
 
 /** The stored times of a batch. */
 export function timesOf({ rows, columns }: Batch): Float64Array {
   return (columns[0] as F64Vector).data.subarray(0, rows);
-}
-
-/** The hash of some rows, which may arrive in any parts. Without rows it is 0. */
-class RowsHash {
-  readonly #columns: ValueHash[] = [];
-
-  add({ rows, columns }: Batch): this {
-    if (rows > 0)
-      columns.forEach((vector, i) =>
-        (this.#columns[i] ??= new ValueHash()).addVector(vector, rows),
-      );
-    return this;
-  }
-
-  /** Returns the hash, and starts anew. */
-  take(): bigint {
-    const all = new ValueHash();
-    for (const column of this.#columns.splice(0)) all.addHash(column);
-    return all.value;
-  }
 }
 
 /** The hash that `digestSpans` gives these rows. */

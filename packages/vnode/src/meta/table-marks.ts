@@ -103,6 +103,6 @@ export function outdatedPlacement(split: number): TaosError {
 /** The error for a write to a sealed table. The coordinator waits and retries, as during a split. */
 export function sealedTable(uid: number): TaosError {
   return new TaosError(ErrorCode.TDB_TABLE_RECONFIGURE, undefined, {
-    detail: `the table with uid ${uid} has expired and is being dropped; try again`,
+    detail: `the table with uid ${uid} is being dropped or merged; try again`,
   });
 }
