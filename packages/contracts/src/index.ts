@@ -22,7 +22,13 @@ export type { StreamState } from './records/streams.ts';
 export * from './records/stream-sources.ts';
 export type * from './records/transfers.ts';
 export { MAX_VIEWS, type ViewDefinition } from './records/views.ts';
-export type { RetaggedTable, UndoEffect, UndoRemainder, Undoable } from './records/undo.ts';
+export type {
+  RetaggedTable,
+  UndoEffect,
+  UndoRemainder,
+  Undoable,
+  Unlisted,
+} from './records/undo.ts';
 export type * from './records/users.ts';
 export type * from './records/vgroups.ts';
 export { serveFallbacks, withFallbacks } from './release-0.2/fallbacks.ts';

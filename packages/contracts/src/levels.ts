@@ -265,6 +265,8 @@ export const Level = {
   sharedChanges: 40,
   /** The undo of `drop tables` merges each table's successor into it. */
   mergedSuccessors: 40,
+  /** The mnode notes that a user has changed something which `undo` does not take back. */
+  unlistedStatements: 40,
 } as const;
 
 /** The highest level that this build supports. */

@@ -39,6 +39,7 @@ import type { SelectEnvironment } from './select/select.ts';
 import type { GeneratedSqlContext, RequestContext, SqlResult } from './sql-service.ts';
 import { listViews } from './views/list-views.ts';
 import { TableAccess, type TableCaller } from './tables/table-access.ts';
+import { noteUnlisted } from './undo/unlisted.ts';
 import type { PointOptions } from './write/points/point-catalog.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
 import type { PointCounts } from './write/points/point-writer.ts';
@@ -179,6 +180,8 @@ export class Coordinator implements DataService {
     const sharedChange = new SharedChange(text);
     for (const sql of statements)
       await this.execute(Buffer.from(sql), contextWith(context, { sharedChange }));
+    if (!sharedChange.isListed)
+      await noteUnlisted(this.#parts.environment, { user: context.user, sql: text });
   }
 
   async query(sql: string, context: GeneratedSqlContext): Promise<QueryResult> {

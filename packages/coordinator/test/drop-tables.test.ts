@@ -68,7 +68,10 @@ test('it is explained, listed as one change, and undone after a split and restar
   await restart('stop');
   expect([await count(), await count('e.m')]).toEqual([3, 3]);
   expect(await listed()).toMatchObject([{ kind: 'tables', name: 'm', tables: 601 }]);
-  expect(await root.ask('undo last')).toMatchObject({ rows: [[601]], warning: '' });
+  expect(await root.ask('undo last')).toMatchObject({
+    rows: [[601]],
+    warning: expect.stringContaining(DROP),
+  });
   expect(await all()).toEqual(before);
   expect(await root.run('show comments')).toEqual([['s', 'kept']]);
   expect(await listed()).toEqual([]);

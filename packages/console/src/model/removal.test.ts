@@ -43,6 +43,8 @@ test.for([
   ['alter database e keep 90 comp 2 keep 30d', { kind: 'keep', object: { name: 'e' }, days: 30 }],
   ['drop vgroup 4', { kind: 'dropVgroup' }],
   ['split vgroup 4', { kind: 'split' }],
+  ['undo last', { kind: 'undoLast' }],
+  ['undo change last as old', { kind: 'undoLast' }],
   ['drop user u', { kind: 'other' }],
   ['drop topic t', { kind: 'other' }],
   ['kill stream 1:2', { kind: 'other' }],
@@ -53,6 +55,7 @@ test.for([
 
 test.for([
   '',
+  'undo last into saved',
   'alter database d comp 1',
   'kill query 1:2',
   'undrop table d.t',

@@ -30,7 +30,7 @@ export type Removal =
   | { readonly kind: 'dropColumn' | 'dropTag'; readonly object: DataObject; readonly name: string }
   | { readonly kind: 'keep'; readonly object: DataObject; readonly days: number }
   /** `other` removes no rows of a table, or could not be parsed. */
-  | { readonly kind: 'dropVgroup' | 'dropDnode' | 'split' | 'other' };
+  | { readonly kind: 'dropVgroup' | 'dropDnode' | 'split' | 'undoLast' | 'other' };
 
 /** Any statement with one of these verbs is confirmed, even if this version does not know it. */
 const REMOVING_VERBS: ReadonlySet<string> = new Set(['drop', 'purge', 'delete', 'update']);
@@ -78,6 +78,9 @@ function removalOfParsed(statement: Statement, sql: string, db?: string): Remova
   if (kind === 'alterDatabase') return removalInDatabase(statement);
   if (kind === 'dropVgroup' || kind === 'dropDnode') return { kind };
   if (kind === 'splitVgroup' || kind === 'balanceDatabase') return { kind: 'split' };
+  // With `into`, it only copies rows.
+  if (kind === 'undo' && statement.id === 'last' && statement.into === undefined)
+    return { kind: 'undoLast' };
   if (kind === 'alterRollup') return { kind: 'other' };
   if (kind === 'kill' && statement.what === 'stream') return { kind: 'other' };
   const resetsLog =

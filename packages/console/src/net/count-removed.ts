@@ -113,6 +113,7 @@ export async function countRemoved(
     case 'dropVgroup':
     case 'dropDnode':
     case 'split':
+    case 'undoLast':
     case 'other':
       return undefined;
   }

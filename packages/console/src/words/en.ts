@@ -481,6 +481,9 @@ export const en = {
       'A longer retention brings the rows back within dropGrace (a day by default), unless a disk is full. After that, only a backup can.',
     final: 'This cannot be undone.',
     slip: (how: string) => `Is this what you mean? Note that ${how}.`,
+    undoLast: 'Undo your last change',
+    undoLastHelp:
+      'This may be an older statement than you think, and in another database. An undo cannot be taken back.',
     split: 'Split vgroups cannot be merged again.',
     counting: 'Counting …',
     countFailed: (why: string) => `Could not count what this removes: ${why}`,

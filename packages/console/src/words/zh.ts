@@ -438,6 +438,8 @@ export const zh: Words = {
       '在 dropGrace（默认一天）内延长保留期即可找回这些行，磁盘已满时除外。此后只能从备份恢复。',
     final: '此操作无法撤销。',
     slip: (how) => `这是您的本意吗？请注意：${how}`,
+    undoLast: '撤销您最近的更改',
+    undoLastHelp: '该语句可能比您预想的更早，也可能属于其他数据库。撤销后无法重做。',
     split: '拆分后的 vgroup 无法再合并。',
     counting: '正在统计……',
     countFailed: (why) => `无法统计受影响的数据：${why}`,

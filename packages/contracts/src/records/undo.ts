@@ -77,9 +77,20 @@ export const undoable = struct({
 /** See `undoable`. */
 export type Undoable = TypeOf<typeof undoable>;
 
+/** A statement that has dropped or changed something, or was meant to, and that `undo` cannot take back. */
+export const unlistedFields = { sql: string, canUndrop: bool };
+
+/** It has followed the changes whose ids are below `nextId`. */
+export const unlisted = struct({ ...unlistedFields, nextId: f64 });
+
+/** See `unlisted`. */
+export type Unlisted = TypeOf<typeof unlisted>;
+
 /** The undo variants of `sdbRecord`. */
 export const undoRecords = {
   /** Adds a statement, or replaces the one with its id. */
   putUndoable: variant(130, { db: string, undoable }, { since: Level.undo }),
   dropUndoables: variant(131, { db: string, ids: uids }, { since: Level.undo }),
+  /** Replaces the user's earlier one. */
+  putUnlisted: variant(190, { user: string, unlisted }, { since: Level.unlistedStatements }),
 };

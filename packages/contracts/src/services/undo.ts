@@ -20,7 +20,13 @@ import {
 import { call, service } from '../call.ts';
 import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
-import { undoRemainder, undoable, undoableFields } from '../records/undo.ts';
+import {
+  undoRemainder,
+  undoable,
+  undoableFields,
+  unlisted,
+  unlistedFields,
+} from '../records/undo.ts';
 import { batchOf, sqlType } from '../values.ts';
 
 const options = { since: Level.undo, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
@@ -59,7 +65,16 @@ export const undoCalls = service('feed', {
       droppedColumns: list(struct({ id: f64, name: string })),
       /** The listed deletes and updates that came after it, and may have changed the same tables. */
       laterIds: advisory(Level.undoProgress, list(f64)),
+      /** A later statement of the same user that is not listed. */
+      unlisted: advisory(Level.unlistedStatements, unlisted),
     }),
+  }),
+  /** Notes a statement that has just run, so that `undo last` can warn of it. */
+  noteUnlisted: call({
+    ...options,
+    since: Level.unlistedStatements,
+    request: struct({ user: string, ...unlistedFields }),
+    response: nothing,
   }),
   /** The id of a user's newest listed statement, in any database. */
   lastUndoable: call({

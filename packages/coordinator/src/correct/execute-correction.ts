@@ -6,6 +6,7 @@ import { executeExplain } from '../select/select.ts';
 import type { ZonedSession } from '../sessions/sessions.ts';
 import type { SqlResult } from '../sql-service.ts';
 import { PartialFailure } from '../statements/partial-failure.ts';
+import { noteUnlisted } from '../undo/unlisted.ts';
 import {
   openCorrection,
   readingEnvironment,
@@ -36,6 +37,9 @@ export async function executeCorrection(
     throw undo.id === 0 ? error : withAdvice(error, adviceFor(undo.id, correction));
   }
   await undo.end();
+  // A shared change is noted as a whole.
+  if (undo.id === 0 && !run.isUnlisted && run.sharedChange === undefined)
+    await noteUnlisted(run.select, { user: session.user, sql: run.text });
   const slips = slipsOf(statement, correction);
   const warnings = [
     slips && (undo.id === 0 ? slips : `${slips}; ${adviceFor(undo.id, correction)}`),

@@ -90,7 +90,7 @@ function queryOf(statement: Statement): Describable | undefined {
   if (kind === 'select' || kind === 'delete' || kind === 'update' || kind === 'dropTables')
     return statement;
   if (kind === 'explain' || kind === 'insertSelect') return statement.select;
-  if (kind === 'explainChange') return statement.change;
+  if (kind === 'explainChange') return queryOf(statement.change);
   if (kind === 'subscribe')
     return 'select' in statement.source ? statement.source.select : undefined;
   return isCreateStored(statement) ? queryOfStored(statement) : undefined;

@@ -29,6 +29,7 @@ import type { CoordinatorOptions } from '../coordinator-options.ts';
 import type { Queries } from '../select/queries.ts';
 import { type Sessions, clientOf, type ZonedSession } from '../sessions/sessions.ts';
 import { requireValuesFit, roundingWarning, wideColumnOf } from '../tables/widen-to-double.ts';
+import { noteMnodeStatement } from '../undo/unlisted.ts';
 import type { Writes } from '../write/writes.ts';
 import { catalogOf } from '../select/look-up-select.ts';
 
@@ -218,6 +219,8 @@ export class Dispatcher {
     const result = await mnode
       .execute(text, session, statement)
       .catch((error: unknown) => rethrowWithCode3(error, statement, session));
+    if (context.isUnlisted !== true)
+      await noteMnodeStatement(this.#parts.environment, statement, { user: session.user, text });
     const splitsVgroups = statement.kind === 'alterDatabase' && statement.vgroups !== undefined;
     const waitsForJob = 'isAsync' in statement ? !statement.isAsync : splitsVgroups;
     if (!waitsForJob) return adminResult(result);

@@ -23,6 +23,7 @@ import { flushReplicas } from '../flush/flush-replicas.ts';
 import { vgroupsById, vgroupsOfDatabase } from '../flush/named-vgroups.ts';
 import type { RunningQuery } from '../sessions/running-work.ts';
 import type { SqlResult } from '../sql-service.ts';
+import { explainUndo } from '../undo/chosen-change.ts';
 import { executeUndo } from '../undo/undo.ts';
 
 /** A statement that `executeLongStatement` runs. */
@@ -61,7 +62,9 @@ export async function executeLongStatement(
     case 'dropTables':
       return executeCorrection(statement, session, environment);
     case 'explainChange':
-      return explainCorrection(statement.change, session, environment);
+      return statement.change.kind === 'undo'
+        ? explainUndo(statement.change, session.user, select)
+        : explainCorrection(statement.change, session, environment);
     case 'undo':
       return executeUndo(statement, session, environment);
     case 'flushDatabase':

@@ -1,6 +1,5 @@
 /** `undo <id>`: brings back what a `delete`, an `update` or the drop of a column has taken. */
-import { levelNotReached } from '@tdnode/codec';
-import { ErrorCode, TaosError, requireAccess, requireAccessTo, withWarnings } from '@tdnode/common';
+import { ErrorCode, TaosError, withWarnings } from '@tdnode/common';
 import { Level, type UndoEffect } from '@tdnode/contracts';
 import { printStatement, printTableName, type Undo } from '@tdnode/sql';
 import { rollupsOfSchema } from '../history/stored-states.ts';
@@ -9,6 +8,7 @@ import type { SqlResult } from '../sql-service.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
 import { failureOf } from '../write/write-errors.ts';
 import { noteAbsentRows } from './absent-rows.ts';
+import { chooseChange, lastChangeWarnings, type ChosenChange } from './chosen-change.ts';
 import { earlierRows, type EarlierRows } from './earlier-rows.ts';
 import { undoDeletedRows } from './undo-delete.ts';
 import { undoDropTables } from './undo-drop-tables.ts';
@@ -40,21 +40,22 @@ export async function executeUndo(
   session: ZonedSession,
   environment: UndoEnvironment,
 ): Promise<SqlResult> {
+  const chosen = await chooseChange(statement, session.user, environment.select);
+  const result = await undoChange(statement, chosen, session, environment);
+  const { warning, ...rest } = result;
+  return withWarnings(rest, [...lastChangeWarnings(statement, chosen), warning]);
+}
+
+async function undoChange(
+  statement: Undo,
+  { db, undoable: change, droppedColumns, laterIds = [] }: ChosenChange,
+  session: ZonedSession,
+  environment: UndoEnvironment,
+): Promise<SqlResult> {
   const { mnode, featureLevel } = environment.select;
-  if (featureLevel() < Level.undo) throw levelNotReached(Level.undo);
   const { newName } = statement;
-  const id = statement.id === 'last' ? await lastIdOf(session, environment) : statement.id;
-  const {
-    db,
-    undoable: change,
-    droppedColumns,
-    laterIds = [],
-  } = await mnode.feed.findUndoable({ id });
-  const { effect } = change;
+  const { id, effect } = change;
   const into = statement.into && { db: statement.into.db ?? db, name: statement.into.name };
-  const user = await mnode.user(session.user);
-  requireAccessTo(`change ${id}`, user, { db, right: into === undefined ? 'write' : 'read' });
-  if (into !== undefined) requireAccess(user, [{ db: into.db, right: 'write' }]);
   if (effect.kind === 'column') {
     const numbered = { ...statement, id };
     const text = statement.id === id ? environment.text : printStatement(numbered);
@@ -88,13 +89,6 @@ export async function executeUndo(
       ? [...(await undoRows(run, effect, into)), ...leftOut(run)]
       : [...(await undoInPlace(run)), ...laterChanges(run, laterIds)];
   return withWarnings({ kind: 'affected', rows: run.counts.restored } as const, warnings);
-}
-
-async function lastIdOf({ user }: ZonedSession, { select }: UndoEnvironment): Promise<number> {
-  if (select.featureLevel() < Level.undoProgress) throw levelNotReached(Level.undoProgress);
-  const id = await select.mnode.feed.lastUndoable({ user });
-  if (id === undefined) throw undoFailed(`show dropped lists no change of user ${user}`);
-  return id;
 }
 
 /** Brings rows or tags back to their own tables, and returns the warnings. */

@@ -29,6 +29,7 @@ export function applyToUsers(state: SdbState, record: UserRecord): void {
   }
   if (record.kind === 'dropUser') {
     state.users.delete(record.name);
+    state.unlisted.delete(record.name);
     return;
   }
   const user = state.users.get(record.user);

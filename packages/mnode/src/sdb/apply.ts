@@ -192,6 +192,7 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
     state.nextUid = Math.max(state.nextUid, undoable.id + 1);
   }),
   dropUndoables: inDb((db, { ids }) => ids.forEach((id) => db.undoables.delete(id))),
+  putUnlisted: (state, { user, unlisted }) => void state.unlisted.set(user, unlisted),
 
   setDbId: inDb((db, { id }) => void (db.inheritedId = id)),
   putJob,

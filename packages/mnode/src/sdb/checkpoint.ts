@@ -182,6 +182,8 @@ function definitionsOf(state: SdbState): SdbRecord[] {
   if (state.featureLevel > 0) records.push({ kind: 'setFeatureLevel', level: state.featureLevel });
   if (state.settings !== undefined) records.push({ kind: 'putSettings', settings: state.settings });
   for (const user of state.users.values()) records.push(...userRecords(user));
+  for (const [user, unlisted] of state.unlisted)
+    records.push({ kind: 'putUnlisted', user, unlisted });
   for (const dnode of state.dnodes.values()) records.push({ kind: 'putDnode', dnode });
   for (const [id, marks] of state.dnodeMarks) records.push({ kind: 'markDnode', id, marks });
   for (const mnode of state.mnodes.values()) records.push({ kind: 'putMnode', mnode });

@@ -218,6 +218,7 @@ const RULES: { readonly [Kind in SdbRecord['kind']]: Rule<RecordOf<Kind>> } = {
   revokeDropped: nothing,
   putUndoable: nothing,
   dropUndoables: nothing,
+  putUnlisted: nothing,
   setDbId: nothing,
   putJob: nothing,
   setStreamOptions: nothing,

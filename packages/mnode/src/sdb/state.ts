@@ -16,6 +16,7 @@ import {
   type StoredSettings,
   type TransferDefinition,
   type TransferState,
+  type Unlisted,
   type UserState,
 } from '@tdnode/contracts';
 import type { AlertState } from './alert-state.ts';
@@ -40,6 +41,8 @@ export interface SdbState {
    */
   lastMnodeIncarnation: number;
   readonly users: Map<string, UserState>;
+  /** By user. */
+  readonly unlisted: Map<string, Unlisted>;
   readonly dnodes: Map<number, DnodeState>;
   /** By dnode id. Read them with `marksOf`. */
   readonly dnodeMarks: Map<number, DnodeMarks>;
@@ -80,6 +83,7 @@ export function emptyState(): SdbState {
     nextDnodeId: 1,
     lastMnodeIncarnation: 0,
     users: new Map(),
+    unlisted: new Map(),
     dnodes: new Map(),
     dnodeMarks: new Map(),
     addresses: undefined,

@@ -4,18 +4,19 @@ import { dbByName } from '../catalog/databases.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { currentNames } from '../pipes/current-names.ts';
 import { droppedColumnOf } from '../sdb/kept-columns.ts';
-import { shownDatabases } from '../sdb/stranded.ts';
 import { undoLossRecords } from '../streams/loss-records.ts';
 import { resultsByTags } from '../streams/tag-readers.ts';
 import { mayConcern, withPart } from './shared-changes.ts';
 import {
   findUndoable,
+  lastChangeOfUser,
   newUndoable,
   removalRecords,
   toAllVgroups,
   trimChange,
   undoRefusal,
 } from './undoables.ts';
+import { noteUnlisted, unlistedAfter } from './unlisted.ts';
 
 /** Like all handlers of the feed, these may read uncommitted state. */
 export function undoService(context: Context): Service<typeof undoCalls> {
@@ -53,15 +54,18 @@ export function undoService(context: Context): Service<typeof undoCalls> {
         return column === undefined ? [] : { id: other.id, name: column.name };
       });
       const later = [...db.undoables.values()].filter((other) => mayOverwrite(other, undoable));
+      const unlisted = unlistedAfter(context, undoable);
       return {
         db: db.name,
         undoable,
         droppedColumns,
         ...(later.length > 0 && { laterIds: later.map((one) => one.id) }),
+        ...(unlisted && { unlisted }),
       };
     },
 
-    lastUndoable: async ({ user }) => lastIdOf(context, user),
+    lastUndoable: async ({ user }) => lastChangeOfUser(context, user)?.id,
+    noteUnlisted: (request) => noteUnlisted(context, request),
     saveRemainders: (request) => saveRemainders(context, request),
 
     async reportUndo({ db, id }) {
@@ -93,13 +97,6 @@ function mayOverwrite(later: Undoable, { id, table, schemaUid, isShared }: Undoa
   if (isShared === true || later.isShared === true) return true;
   if (later.schemaUid !== schemaUid) return false;
   return later.table.uid === table.uid || [later.table.uid, table.uid].includes(schemaUid);
-}
-
-function lastIdOf(context: Context, user: string): number | undefined {
-  let last: number | undefined;
-  for (const { undoables } of shownDatabases(stateOf(context)))
-    for (const one of undoables.values()) if (one.user === user) last = Math.max(last ?? 0, one.id);
-  return last;
 }
 
 async function saveRemainders(

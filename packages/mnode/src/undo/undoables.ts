@@ -29,10 +29,24 @@ export function undoRefusal(context: Context, vgIds: readonly number[]): string 
 /** Gives a change its id and time. Its record must be proposed before the next id is taken. */
 export function newUndoable(context: Context, fields: Omit<Undoable, 'id' | 'madeAt'>): Undoable {
   const { table, schemaUid, user, vgIds, effect } = fields;
-  const characters = Array.from(fields.sql.trim().slice(0, 2 * SQL_CHARACTERS));
-  const sql = characters.slice(0, SQL_CHARACTERS).join('');
+  const sql = storedText(fields.sql);
   const [id, madeAt] = [stateOf(context).nextUid, context.clock.now()];
   return { id, madeAt, table, schemaUid, user, sql, vgIds, effect };
+}
+
+/** As much of a statement as is stored. */
+export function storedText(sql: string): string {
+  const characters = Array.from(sql.trim().slice(0, 2 * SQL_CHARACTERS));
+  return characters.slice(0, SQL_CHARACTERS).join('');
+}
+
+/** A user's newest listed change, in any database. */
+export function lastChangeOfUser(context: Context, user: string): Undoable | undefined {
+  let last: Undoable | undefined;
+  for (const { undoables } of shownDatabases(stateOf(context)))
+    for (const one of undoables.values())
+      if (one.user === user && one.id > (last?.id ?? 0)) last = one;
+  return last;
 }
 
 /** Returns a change and its database. Throws if there is none with this id. */

@@ -2,7 +2,7 @@ import type * as admin from './admin.ts';
 import type { AlertStatement } from './alert.ts';
 import type { Delete, DropTables, Update } from './correction.ts';
 import type { FeedStatement } from './feed.ts';
-import type { OperationStatement } from './operations.ts';
+import type { OperationStatement, Undo } from './operations.ts';
 import type { SelectStatement } from './query.ts';
 import type { RollupStatement } from './rollup.ts';
 import type { Span } from './span.ts';
@@ -98,10 +98,10 @@ export interface ExplainDrop extends Span {
   readonly drop: table.DropTable | DropView | admin.DropDatabase | admin.DropUser;
 }
 
-/** `explain delete …`, `explain update …` or `explain drop tables …`; not in 2.1.2. */
+/** `explain delete …`, `explain update …`, `explain drop tables …` or `explain undo …`; not in 2.1.2. */
 export interface ExplainChange extends Span {
   readonly kind: 'explainChange';
-  readonly change: Delete | Update | DropTables;
+  readonly change: Delete | Update | DropTables | Undo;
 }
 
 /** `kind` of a statement. */

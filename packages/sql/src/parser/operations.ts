@@ -62,7 +62,7 @@ function parseUndrop(cursor: Cursor, start: number): ast.Undrop {
 }
 
 /** undo ::= 'undo' 'change'? (INTEGER | 'last') ('into' tableName | 'as' name)? */
-function parseUndo(cursor: Cursor, start: number): ast.Undo {
+export function parseUndo(cursor: Cursor, start: number): ast.Undo {
   optionalDroppedKeyword(cursor, 'change');
   const id = cursor.optionalWord('last') ? 'last' : parseChangeId(cursor);
   const table = cursor.optionalKeyword('into') ? parseNewTableName(cursor) : undefined;

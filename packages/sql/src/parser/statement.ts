@@ -18,7 +18,7 @@ import * as feed from './feed.ts';
 import { parseAlterInflow, parseDropInflow } from './inflow.ts';
 import { atSubquery } from './lookahead.ts';
 import { integerOf, parseName, parseTableName } from './name.ts';
-import { parseExplainBalance, parseOperation } from './operations.ts';
+import { parseExplainBalance, parseOperation, parseUndo } from './operations.ts';
 import { expectedStatement, withObjectHint } from './other-dialects.ts';
 import { parseGrant, parseRevoke } from './rights.ts';
 import { parseAlterRollup, parseCreateRollup, parseDropRollup } from './rollup.ts';
@@ -290,7 +290,7 @@ function parseDrop(cursor: Cursor): Statement {
   }
 }
 
-/** explain ::= 'explain' 'analyze'? union | 'explain' (delete | update) | explainBalance | explainDrop */
+/** explain ::= 'explain' 'analyze'? union | 'explain' (delete | update | undo) | explainBalance | explainDrop */
 function parseExplain(cursor: Cursor): Explain | ExplainBalance | ExplainChange | ExplainDrop {
   const start = cursor.start;
   cursor.next();
@@ -298,6 +298,12 @@ function parseExplain(cursor: Cursor): Explain | ExplainBalance | ExplainChange 
   if (cursor.atKeyword('drop')) return parseExplainDrop(cursor, start);
   if (cursor.atWord('delete') || cursor.atKeyword('update')) {
     const change = cursor.atWord('delete') ? parseDelete(cursor) : parseUpdate(cursor);
+    return { kind: 'explainChange', change, start, end: change.end };
+  }
+  if (cursor.atWord('undo')) {
+    const undoStart = cursor.start;
+    cursor.next();
+    const change = parseUndo(cursor, undoStart);
     return { kind: 'explainChange', change, start, end: change.end };
   }
   const analyze = cursor.atWord('analyze');

@@ -341,6 +341,27 @@ test('a typed change with a likely slip runs only if the user confirms it', asyn
   expect(server.statements).toHaveLength(1);
 });
 
+test('a typed undo last asks first, and then undoes the change that it has named', async () => {
+  const { run, screen, server } = session((sql) =>
+    sql.startsWith('explain')
+      ? { ...numbers(1), warning: 'it means that' }
+      : { kind: 'affected', rows: 1 },
+  );
+  expect(await run.run('undo last', async () => false)).toBe('interrupted');
+  expect([server.statements.splice(0), screen.err]).toEqual([
+    ['explain undo last'],
+    'Warning: it means that\n',
+  ]);
+  await run.run('UNDO change  last as old', async () => true);
+  await run.run('undo last into copy', async () => false);
+  await run.run('undo last');
+  expect(server.statements.slice(1)).toEqual([
+    'UNDO change  0 as old',
+    'undo last into copy',
+    'undo last',
+  ]);
+});
+
 test.each([true, false])(
   'the id of a change is shown only if interactive: %s',
   async (isInteractive) => {

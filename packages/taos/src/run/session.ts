@@ -18,7 +18,7 @@ import { fullPath, systemCodeOf } from './files.ts';
 import { helpText } from './help.ts';
 import type { Screen } from './screen.ts';
 import { runEncodedScript, type Outcome } from './script.ts';
-import { slipOf } from './slips.ts';
+import { doubtOf } from './slips.ts';
 
 /** Rows shown on a terminal for a select without LIMIT. */
 const SHOWN_ROWS = 100;
@@ -103,7 +103,7 @@ export class Session {
 
   /**
    * Runs one statement, given without its semicolon, and prints its result or error. If a person has
-   * typed it, `confirm` asks whether to run it despite a likely slip.
+   * typed it, `confirm` asks whether to run `undo last`, or a change with a likely slip.
    */
   async run(text: string, confirm?: () => Promise<boolean>): Promise<Outcome> {
     const statement = readStatement(text);
@@ -143,11 +143,7 @@ export class Session {
           await screen.write('Dry run, statement skipped\n\n');
           return 'ok';
         }
-        if (confirm !== undefined && !(await this.#isConfirmed(statement.sql, confirm)))
-          return 'interrupted';
-        return this.#guarded(statement.sql, (signal, startedMs) =>
-          this.#runSql(statement, signal, startedMs),
-        );
+        return this.#runConfirmed(statement, confirm);
     }
   }
 
@@ -186,17 +182,29 @@ export class Session {
     }
   }
 
-  async #isConfirmed(sql: string, confirm: () => Promise<boolean>): Promise<boolean> {
+  async #runConfirmed(statement: SqlStatement, confirm?: () => Promise<boolean>): Promise<Outcome> {
+    const sql =
+      confirm === undefined ? statement.sql : await this.#confirmed(statement.sql, confirm);
+    if (sql === undefined) return 'interrupted';
+    return this.#guarded(sql, (signal, startedMs) =>
+      this.#runSql({ ...statement, sql }, signal, startedMs),
+    );
+  }
+
+  /** The statement to run, or undefined if the user declines. */
+  async #confirmed(typed: string, confirm: () => Promise<boolean>): Promise<string | undefined> {
     const { server, screen } = this.#options;
-    const outcome = await this.#guarded(sql, async (signal) => {
-      const slip = await slipOf(server, sql, { dialect: this.#dialect, signal });
-      if (slip === undefined) return 'ok';
-      screen.warn(`Warning: ${slip}\n`);
+    let sql = typed;
+    const outcome = await this.#guarded(typed, async (signal) => {
+      const doubt = await doubtOf(server, typed, { dialect: this.#dialect, signal });
+      if (doubt === undefined) return 'ok';
+      ({ sql } = doubt);
+      screen.warn(`Warning: ${doubt.warning}\n`);
       if (await confirm()) return 'ok';
       await screen.write('Statement skipped\n\n');
       return 'interrupted';
     });
-    return outcome === 'ok';
+    return outcome === 'ok' ? sql : undefined;
   }
 
   /** Runs `work` with a cancellation signal, and prints any TaosError that it throws. */

@@ -1,19 +1,40 @@
-import { TaosError } from '@tdnode/common';
+import { TaosError, vectorValue } from '@tdnode/common';
 import { masked } from '@tdnode/sql';
 import type { Server, StatementSettings } from '../connection/server.ts';
 
-/** Asks the server, without changing anything, whether a `delete` or `update` has a likely slip. */
-export async function slipOf(
+const CHANGE = /^\s*(?:delete|update|drop\s+tables)\b/i;
+/** With `into`, it only copies rows. */
+const UNDO_LAST = /^(\s*undo\s+(?:change\s+)?)last\b(?!\s+into\b)/i;
+
+/** What a person should read before a statement runs. */
+export interface Doubt {
+  readonly warning: string;
+  /** The statement to run. For `undo last` it names the change, since another may be the last by then. */
+  readonly sql: string;
+}
+
+/** Asks the server, without changing anything, whether a change has a likely slip, or what `undo last` means. */
+export async function doubtOf(
   server: Server,
   sql: string,
   settings: StatementSettings,
-): Promise<string | undefined> {
-  if (!/^\s*(?:delete|update|drop\s+tables)\b/i.test(masked(sql).mask)) return undefined;
+): Promise<Doubt | undefined> {
+  const { mask } = masked(sql);
+  const undo = UNDO_LAST.exec(mask);
+  if (undo === null && !CHANGE.test(mask)) return undefined;
   try {
     const result = await server.execute(`explain ${sql}`, settings);
+    let id: unknown;
     // An unread result would keep its query open.
-    if (result.kind === 'rows') for await (const _ of result.batches);
-    return result.warning;
+    for await (const { rows, columns } of result.kind === 'rows' ? result.batches : [])
+      if (rows > 0) id ??= vectorValue(columns[0]!, 0);
+    const { warning } = result;
+    if (warning === undefined) return undefined;
+    if (undo === null) return { warning, sql };
+    return {
+      warning,
+      sql: `${sql.slice(0, undo[1]!.length)}${Number(id)}${sql.slice(undo[0].length)}`,
+    };
   } catch (error) {
     if (!(error instanceof TaosError) || settings.signal?.aborted === true) throw error;
     // An older server or a user who may not read gets no question. The statement reports its own errors.

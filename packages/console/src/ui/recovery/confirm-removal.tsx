@@ -75,6 +75,8 @@ function explanationOf(
       return { title: cluster.dropDnode, help: cluster.dropDnodeHelp };
     case 'split':
       return { title: words.title, help: words.split };
+    case 'undoLast':
+      return { title: words.undoLast, help: words.undoLastHelp };
     case 'other':
       return { title: words.title, help: words.final };
   }

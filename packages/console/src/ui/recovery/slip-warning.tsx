@@ -12,15 +12,15 @@ interface Props {
 }
 
 /**
- * Shows the likely slips that the server finds in a delete or update. If it cannot be planned,
- * `RemovedCount` says why.
+ * Shows the likely slips that the server finds in a delete or update, or what `undo last` means. If a
+ * change cannot be planned, `RemovedCount` says why.
  */
 export function SlipWarning({ session, sql, dialect }: Props) {
   const words = useWords().removal;
   const kind = removalOf(sql, session.db)?.kind;
   const { rows } = useListing(
     async (signal) => {
-      if (kind !== 'delete' && kind !== 'update') return [];
+      if (kind !== 'delete' && kind !== 'update' && kind !== 'undoLast') return [];
       return [(await runSql(session, `explain ${sql}`, { dialect, signal })).warning ?? ''];
     },
     [session, sql, dialect],
