@@ -25,6 +25,7 @@ test.each([
   ['ts < now - 100 * 86400', '8640000 milliseconds'],
   ['ts + 30 < now', '30 milliseconds'],
   ['ts < 30 + now', '30 milliseconds'],
+  ['ts < current_date - 1n - 2', '2 milliseconds'],
   ['ts < now - 1d - 2', '2 milliseconds'],
   ["ts < '2024-03-01' + 1", '1 milliseconds'],
   ['v = 1 and ts in (select ts from u where ts > now - 5)', '5 milliseconds'],
@@ -42,6 +43,7 @@ test.each([
 test.each([
   'ts < now - 30d',
   'ts < now - 6m',
+  'ts < current_date - 30',
   'ts < now - 60000',
   'ts < now - 86400000',
   'ts < now - 30 * 24 * 3600 * 1000',

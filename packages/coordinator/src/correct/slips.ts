@@ -124,6 +124,8 @@ function isTime(expression: Expression, context: SlipContext): boolean {
       return /^\d{4}-\d\d?-\d/.test(expression.value);
     case 'binary': {
       const { op, left, right } = expression;
+      // A number counts days beside a date, but ticks once a duration has made that a time.
+      if (right.kind === 'duration' && isDate(left)) return op === '+' || op === '-';
       // The difference of two times is no time.
       return (op === '+' || op === '-') && isTime(left, context) && !isTime(right, context);
     }
@@ -142,4 +144,10 @@ function constantOf(expression: Expression): number | undefined {
   if (expression.kind !== 'binary' || expression.op !== '*') return undefined;
   const [left, right] = [constantOf(expression.left), constantOf(expression.right)];
   return left === undefined || right === undefined ? undefined : left * right;
+}
+
+function isDate(expression: Expression): boolean {
+  if (expression.kind === 'cast') return expression.type === 'date';
+  if (expression.kind === 'call') return expression.name === 'date';
+  return expression.kind === 'column' && expression.name === 'current_date';
 }

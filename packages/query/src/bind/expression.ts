@@ -51,6 +51,7 @@ import {
   asTruth,
   comparedWith,
 } from './conversions.ts';
+import { besideTicks, dateArithmetic, fieldOfDuration } from './dates.ts';
 import { explainUnknownFunction } from './unknown-function.ts';
 import { ARITHMETIC_REASON, bareInvalid } from './refuse.ts';
 import { isOpenParameter, lacksValue, parameterAs } from './open-parameters.ts';
@@ -101,8 +102,8 @@ export function bindCommonExpression(expression: Expression, site: Site): Expr {
         operandBeside(one, value, site),
       );
       return exprs.call('and', [
-        compared('>=', operand, low!, context),
-        compared('<=', operand, high!, context),
+        compared('>=', operand, low!, site),
+        compared('<=', operand, high!, site),
       ]);
     }
     case 'in':
@@ -228,15 +229,13 @@ function bindBinary(expression: Binary, site: Site): Expr {
   if (ORDERED.has(op) && left.kind === 'binary' && MIRRORED.has(left.op))
     throw invalidOperation('invalid expression', 'a < b < c is written a < b and b < c');
   const [first, second] = bindCompared(left, right, site);
-  return compared(
-    op,
-    { value: first, written: left },
-    { value: second, written: right },
-    site.context,
-  );
+  return compared(op, { value: first, written: left }, { value: second, written: right }, site);
 }
 
-function compared(op: string, left: Operand, right: Operand, context: BindContext): Expr {
+function compared(op: string, first: Operand, second: Operand, site: Site): Expr {
+  const { context } = site;
+  const left = { ...first, value: besideTicks(first, second, site) };
+  const right = { ...second, value: besideTicks(second, first, site) };
   const a = besideBound(op, left, right, context);
   const b = besideBound(op, right, left, context);
   return context.exprs.call(op, [comparedWith(a, b, context), comparedWith(b, a, context)]);
@@ -266,7 +265,13 @@ function bindArithmetic(expression: Binary, site: Site): Expr {
     const months = right.amount * (right.unit === 'y' ? 12 : 1) * (op === '+' ? 1 : -1);
     return context.exprs.call('add months', [first, context.exprs.constant(months, BIGINT)]);
   }
-  const operands = [first, bindExpression(right, site)];
+  const a = { value: first, written: left };
+  const b = { value: bindExpression(right, site), written: right };
+  const ofDates = dateArithmetic(op, a, b, site);
+  if (ofDates !== undefined) return ofDates;
+  // `(a::date - b::date) * 1d` says its unit itself.
+  const operands =
+    op === '*' ? [a.value, b.value] : [besideTicks(a, b, site), besideTicks(b, a, site)];
   // Beside a time or a duration, a string is hardly meant as a number; nor is a column's name.
   const isOfTime = isMoved || operands.some(({ type }) => type === SqlType.TIMESTAMP);
   const args = [left, right].map((written, i) => {
@@ -396,7 +401,7 @@ function bindIn({ operand, items }: InList, site: Site): Expr {
   const tests = [
     ...[...constants].map(([subject, some]) => exprs.call('in', [subject, ...some])),
     ...list.flatMap((item) =>
-      item.value.kind === 'constant' ? [] : compared('=', tested, item, context),
+      item.value.kind === 'constant' ? [] : compared('=', tested, item, site),
     ),
   ];
   return exprs.or(tests);
@@ -444,7 +449,7 @@ function bindCase({ subject, branches, otherwise }: Case, site: Site): Expr {
     conditions.push(
       value === undefined
         ? asCondition(bindExpression(when, site), context)
-        : compared('=', { value, written: subject! }, operandBeside(when, value, site), context),
+        : compared('=', { value, written: subject! }, operandBeside(when, value, site), site),
     );
     return bindExpression(result, site);
   });
@@ -485,5 +490,8 @@ function bindCall(call: Call, site: Site): Expr {
       `${name} is not an aggregate, and takes no distinct, filter, within group or ignore nulls`,
     );
   const bound = bindArguments(definition, args, (arg) => bindExpression(arg, site), context);
-  return context.exprs.call(definition.name, bound);
+  return (
+    fieldOfDuration(definition.name, args, bound, site) ??
+    context.exprs.call(definition.name, bound)
+  );
 }

@@ -187,7 +187,13 @@ function setOperation(
         'not support column types',
         `${name} does not take the interval ${column.name}: use extract(epoch from …)`,
       );
-    return { ...column, field: newField(column.name, type) };
+    const meanings = new Set(
+      queries.flatMap(({ columns: own }) =>
+        isNullLiteral(own[i]!.field) ? [] : [own[i]!.field.meaning],
+      ),
+    );
+    const [meaning] = meanings.size === 1 ? meanings : [];
+    return { ...column, field: newField(column.name, type, meaning) };
   });
   const fields = columns.map(({ field }) => field);
   const inputs = queries.map(({ node }, at) => ({

@@ -11,7 +11,8 @@ import type { AggregateNode, LogicalNode, SortKey } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import type { TimeAxis } from '../logical/time-axes.ts';
 import { isIntervalWindow } from '../operators/window.ts';
-import type { BindContext, BoundQuery, ResultField } from './context.ts';
+import type { BindContext, BoundQuery, ResultField, Site } from './context.ts';
+import { meaningAt } from './dates.ts';
 import { demandOf, type Demand } from './demand.ts';
 import { unsupportedCorrelation } from './dependent-join.ts';
 import { withEmptyGroups } from './empty-groups.ts';
@@ -110,7 +111,7 @@ export function bindSelect(
   if (correlation.keys.length > 0 && hasOneRow(select, aggregate))
     return {
       node: aggregate,
-      columns: select.items.map((item, i) => resultField(item, items[i]!)),
+      columns: select.items.map((item, i) => resultField(item, items[i]!, binder.rows)),
       correlation: correlation.conditions,
       onlyRow: onlyRowOf(parts, aggregate, items[0]!, having),
     };
@@ -365,7 +366,7 @@ function finish(
   if (results.distinctOn.length > 0)
     node = limited(node, [...outerKeys, ...results.distinctOn], { ...NO_LIMIT, limit: 1 });
   node = limited(node, outerKeys, rowLimitOf(select.limit));
-  const columns = select.items.map((item, i) => resultField(item, results.items[i]!));
+  const columns = select.items.map((item, i) => resultField(item, results.items[i]!, binder.rows));
   const kept = correlation.kept.map((expr) => ({ field: newField('key', expr), expr }));
   const outputs: Named[] = [
     ...columns.map(({ field }, i) => ({ field, expr: lift(results.items[i]!) })),
@@ -407,9 +408,10 @@ function distinctOf(
   return { node: withEqualIntervals(node, context), lift };
 }
 
-function resultField({ name, visibility, isComputed }: ExplicitItem, expr: Expr): ResultField {
+function resultField(item: ExplicitItem, expr: Expr, site: Site): ResultField {
+  const { name, visibility, isComputed, expression } = item;
   return {
-    field: newField(name, expr),
+    field: newField(name, expr, meaningAt({ written: expression, value: expr }, site)),
     name,
     visibility,
     isComputed: isComputed && expr.type === SqlType.DOUBLE,

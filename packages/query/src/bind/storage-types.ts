@@ -1,9 +1,15 @@
 /** Converts logical types for what knows only storage types: tables, other dialects and TDnode's functions. */
 import { SqlType } from '@tdnode/common';
-import { newField, type Expr } from '../logical/expr.ts';
+import { newField, type Expr, type TimeMeaning } from '../logical/expr.ts';
 import { BIGINT, TIMESTAMP, isNullLiteral, isTemporal } from '../scalar/value-types.ts';
 import { textConstant } from './comparison.ts';
 import type { BindContext, BoundQuery } from './context.ts';
+
+/** What remains of a logical type in the other dialects. */
+const MEANINGS: ReadonlyMap<Expr['logical'], TimeMeaning> = new Map([
+  ['date', 'date'],
+  ['interval', 'duration'],
+]);
 
 const CLOCK_TEXT = { type: SqlType.BINARY, bytes: '24:00:00.000000'.length };
 
@@ -49,7 +55,10 @@ export function withNullTypes(query: BoundQuery, { dialect, exprs }: BindContext
 function withColumns(query: BoundQuery, convert: (field: Expr) => Expr): BoundQuery {
   const outputs = query.columns.map(({ field }) => {
     const expr = convert(field);
-    return { field: newField(field.name, expr), expr };
+    return {
+      field: newField(field.name, expr, MEANINGS.get(field.logical) ?? field.meaning),
+      expr,
+    };
   });
   const columns = query.columns.map((column, i) => ({ ...column, field: outputs[i]!.field }));
   return { ...query, node: { kind: 'project', input: query.node, outputs }, columns };

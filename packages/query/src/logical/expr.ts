@@ -33,7 +33,15 @@ export interface Field extends ValueType {
   readonly id: number;
   /** For `explain` and messages only. */
   readonly name: string;
+  /** For the binder only. */
+  readonly meaning: TimeMeaning | undefined;
 }
+
+/**
+ * What the dialects without logical types must know of a value beyond its storage type. A `date` is a
+ * TIMESTAMP at midnight, a `duration` a number of ticks, and `days` the difference of two dates.
+ */
+export type TimeMeaning = 'date' | 'duration' | 'days';
 
 /** Times are ticks, also in nanoseconds. */
 export interface Constant extends ValueType {
@@ -73,12 +81,17 @@ const EXPR_UNITS = 100;
 /** The same per byte of a constant, which is interned and copied into the plan. */
 const CONSTANT_BYTE_UNITS = 4;
 
-/** A field that no other node has. */
-export function newField(name: string, { type, bytes, logical }: ValueType): Field {
+/** A field that no other node has. If it is made like another field, it has that one's meaning. */
+export function newField(
+  name: string,
+  like: ValueType & Partial<Pick<Field, 'meaning'>>,
+  meaning = like.meaning,
+): Field {
+  const { type, bytes, logical } = like;
   countWork(EXPR_UNITS);
   // A literal that has found no type is a string from here on.
   const own = logical === 'unknown' ? undefined : logical;
-  return { kind: 'field', id: ++lastId, name, type, bytes, logical: own };
+  return { kind: 'field', id: ++lastId, name, type, bytes, logical: own, meaning };
 }
 
 /**

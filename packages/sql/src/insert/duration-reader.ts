@@ -12,12 +12,16 @@ export type TimeOffset =
 /** `next` is the position after the offset. */
 export type ReadOffset = TimeOffset & { readonly next: number };
 
-/** Reads an offset such as `+ 1s` after a time. Returns undefined if no sign follows. */
+/** The unit of a plain number after a date. Unlike `d`, it follows the changes of the clocks. */
+export const CALENDAR_DAYS = 'calendar days';
+
+/** Reads an offset such as `+ 1s` after a time, or `+ 1` after a date. Returns undefined if no sign follows. */
 export function readDuration(
   sql: Uint8Array,
   pos: number,
   end: number,
   dialect: SqlDialect,
+  isAfterDate: boolean,
 ): ReadOffset | undefined {
   let at = skipBlanks(sql, pos, end);
   const sign = at < end ? sql[at]! : 0;
@@ -30,6 +34,8 @@ export function readDuration(
   if (at === start && dialect !== 2) return readInterval(sql, start, end, direction);
   if (at === start) return malformed(sql, start, end);
   if (sql[at] === POINT) return readFraction(sql, start, end, direction);
+  if (isAfterDate && at < end && !isNameByte(sql[at]!))
+    return { amount: direction * amount, unit: CALENDAR_DAYS, next: at };
   const hasOneLetter = at + 1 < end && isNameByte(sql[at]!) && !isNameByte(sql[at + 1]!);
   if (!hasOneLetter) return malformed(sql, start, end);
   const unit = String.fromCharCode(sql[at]! | LOWER_CASE);

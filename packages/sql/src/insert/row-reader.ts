@@ -24,7 +24,7 @@ import { readNanoseconds } from './nanosecond-reader.ts';
 import { NumberReader, readLongNumber } from './number-reader.ts';
 import type { RowGroup } from './row-group.ts';
 import { skipComments, skipSeparators } from './skip.ts';
-import { TokenReader, skipBlanks } from './token.ts';
+import { TokenKind, TokenReader, skipBlanks } from './token.ts';
 import {
   addOffsets,
   convert,
@@ -141,7 +141,7 @@ export class RowReader {
       column.type === SqlType.TIMESTAMP &&
       takesDuration(kind, token.dialect)
     ) {
-      const moved = readDuration(sql, pos, end, token.dialect);
+      const moved = readDuration(sql, pos, end, token.dialect, kind === TokenKind.CURRENT_DATE);
       if (moved !== undefined) {
         const sum = addOffsets(
           converted.value,

@@ -47,6 +47,8 @@ export const TokenKind = {
   FALSE: 7,
   NOW: 8,
   TODAY: 9,
+  /** Like `TODAY`, but a plain number after it counts days. */
+  CURRENT_DATE: 10,
 } as const;
 /** A value of `TokenKind`. */
 export type TokenKind = (typeof TokenKind)[keyof typeof TokenKind];
@@ -129,7 +131,7 @@ export class TokenReader {
   /** The times of standard SQL, whose first word is `[pos, next)`. */
   #standardTime(sql: Uint8Array, pos: number, next: number, end: number): number {
     if (isWord(sql, pos, next, 'current_timestamp')) this.kind = TokenKind.NOW;
-    if (isWord(sql, pos, next, 'current_date')) this.kind = TokenKind.TODAY;
+    if (isWord(sql, pos, next, 'current_date')) this.kind = TokenKind.CURRENT_DATE;
     if (!isWord(sql, pos, next, 'timestamp')) return next;
     const quote = skipBlanks(sql, next, end);
     return quote < end && sql[quote] === QUOTE ? this.#string(sql, quote, end) : next;
@@ -207,9 +209,9 @@ export class TokenReader {
   }
 }
 
-/** Whether a token is `now` or `today`. */
+/** Whether a token is `now`, `today` or `current_date`. */
 export function isClock(kind: TokenKind): boolean {
-  return kind === TokenKind.NOW || kind === TokenKind.TODAY;
+  return kind === TokenKind.NOW || kind === TokenKind.TODAY || kind === TokenKind.CURRENT_DATE;
 }
 
 /** Whether a byte is 0 to 9. */

@@ -20,6 +20,7 @@ import {
   parseNanosecondsBytes,
   parseTimestampBytes,
   sqlTypes,
+  MS_PER_DAY,
   startOfDayMs,
   ticksOfText,
   ticksPerSecond,
@@ -34,7 +35,12 @@ import {
   type TimeZone,
 } from '@tdnode/common';
 import type { Literal } from '../ast/name.ts';
-import { readDuration, type ReadOffset, type TimeOffset } from './duration-reader.ts';
+import {
+  CALENDAR_DAYS,
+  readDuration,
+  type ReadOffset,
+  type TimeOffset,
+} from './duration-reader.ts';
 import { LiteralBytes } from './literal-bytes.ts';
 import { isClock, skipBlanks, TokenKind, TokenReader } from './token.ts';
 
@@ -155,7 +161,7 @@ export function convertTimeTag(
   const converted = toTimestamp(token, context);
   if (converted.reason !== undefined) return { converted, next: pos };
   const offset = takesDuration(kind, token.dialect)
-    ? readDuration(sql, pos, end, token.dialect)
+    ? readDuration(sql, pos, end, token.dialect, kind === TokenKind.CURRENT_DATE)
     : undefined;
   return offset === undefined
     ? { converted, next: pos }
@@ -390,14 +396,15 @@ export function addOffsets(
 ): { readonly converted: Converted; readonly next: number } {
   if (dialect === 2) return { converted: addDuration(time, first, context), next: first.next };
   let converted = addOffset(time, first, context);
-  let { next } = first;
+  let last = first;
   while (converted.reason === undefined) {
-    const offset = readDuration(sql, next, end, dialect);
+    const isDate = last.reason === undefined && last.unit === CALENDAR_DAYS;
+    const offset = readDuration(sql, last.next, end, dialect, isDate);
     if (offset === undefined) break;
     converted = addOffset(converted.value, offset, context);
-    next = offset.next;
+    last = offset;
   }
-  return { converted, next };
+  return { converted, next: last.next };
 }
 
 /** The calendar is used within this many years of 1970, and for offsets of as many. */
@@ -405,6 +412,8 @@ const CALENDAR_YEARS = 10_000;
 const SECONDS_PER_YEAR = 365 * 86_400;
 
 function addOffset(time: TagValue, offset: TimeOffset, context: ValueContext): Converted {
+  if (offset.reason === undefined && offset.unit === CALENDAR_DAYS)
+    return addDays(time, offset.amount, context);
   if (offset.reason !== undefined || (offset.unit !== 'n' && offset.unit !== 'y'))
     return addDuration(time, offset, context);
   const { precision, zone } = context;
@@ -415,6 +424,15 @@ function addOffset(time: TagValue, offset: TimeOffset, context: ValueContext): C
   return storableTime(
     BigInt(addMonthsExactly(BigInt(time as number | bigint), months, precision, zone)),
   );
+}
+
+/** Days have 23 to 25 hours, so the result is the date of the noon that many times 24 hours away. */
+function addDays(date: TagValue, days: number, { precision, zone }: ValueContext): Converted {
+  const ticksPerMs = BigInt(ticksPerSecond(precision) / 1000);
+  const noonMs = Number(BigInt(date as number | bigint) / ticksPerMs) + (days + 0.5) * MS_PER_DAY;
+  if (Math.abs(noonMs) > CALENDAR_YEARS * SECONDS_PER_YEAR * 1000)
+    return { reason: 'duration too long' };
+  return storableTime(BigInt(startOfDayMs(zone, noonMs)) * ticksPerMs);
 }
 
 /** Adds a signed duration to a time. */
