@@ -561,3 +561,20 @@ test('a token at the start of the retained WAL is valid, unless it is from an ab
   );
   await last.close();
 });
+
+test("a merged successor's rows arrive under its predecessor, and none is missed", async () => {
+  const { server, now } = await start();
+  const reader = await subscribe(server, { sql: 'select v from m' });
+  const insert = (v: number) =>
+    server.sql(`insert into a using m tags (1) (ts, v) values (${now + v}, ${v})`);
+  await insert(1);
+  expect(await take(reader, 1)).toEqual([[1]]);
+  await server.sql('drop tables from m where g = 1');
+  await insert(2);
+  await server.sql('undo last');
+  await insert(3);
+  const values: unknown[] = [];
+  while (!values.includes(3)) values.push(...(await take(reader, 1)).flat());
+  expect([...new Set(values)]).toEqual([2, 3]);
+  await server.close();
+});

@@ -1,7 +1,7 @@
 /** The undo of `drop tables` while senders go on, and so have created successors of the dropped tables. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { ClusterOptions } from '@tdnode/testcluster';
-import { until } from '@tdnode/testkit';
+import { NO_FAILOVER, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { Coordinator, type CoordinatorOptions } from '../src/index.ts';
 import { openService, sendMeters } from './customers.ts';
@@ -115,7 +115,7 @@ test('a sender by tags gets the named table back, but a table that a user has na
   await root.run("insert into c using m tags ('south', 'b') values (2, 6, null)");
   expect((await root.ask('undo last')).warning).toMatch(/1 series are divided.*b and c/u);
   await south.write('d', ['m,customer=south,meter=a kw=3 3']);
-  expect((await rows()).map(([name, , kw]) => `${name}${kw}`)).toEqual([
+  expect((await rows()).map(([name, , kw]) => [name, kw].join(''))).toEqual([
     'a1',
     'a2',
     'a3',
@@ -213,6 +213,26 @@ test.each(['sealSuccessors', 'replaceSuccessors'] as const)(
     expect((await rows()).map(([, , kw]) => kw)).toEqual([1, 20, 33]);
   },
 );
+
+test('a large successor is merged on three replicas', async () => {
+  const ROWS = 150_000;
+  const { root } = await open({ dnodes: 3, settings: NO_FAILOVER });
+  const fill = async (from: number, kw: number): Promise<void> => {
+    await root.run(CREATE);
+    for (let at = from; at < from + ROWS; at += 30_000) {
+      const values = Array.from({ length: 30_000 }, (_, i) => `(${at + i},${kw})`);
+      await root.run(`insert into a (ts, kw) values ${values.join('')}`);
+    }
+  };
+  await root.run('alter database d replica 3');
+  await fill(0, 1);
+  await root.run(DROP);
+  await fill(1000, 2);
+  await root.run('undo last');
+  expect(await root.run('select count(*), sum(kw) from m')).toEqual([
+    [ROWS + 1000, 2 * ROWS + 1000],
+  ]);
+});
 
 const SERIES = 1100;
 

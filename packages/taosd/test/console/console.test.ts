@@ -290,6 +290,26 @@ test('a slip in a delete is named before it runs, and the recovery page undoes i
   expect(await sql(first, 'select v from slip.t')).toEqual([[7]]);
 });
 
+test('undo last names its statement, and what was dropped since, before it runs', async () => {
+  const { first } = cluster;
+  await sql(first, 'create database hurry');
+  for (const name of ['t', 'u'])
+    await sql(first, `create table hurry.${name} (ts timestamp, v int)`);
+  await sql(first, 'insert into hurry.t values (now - 1h, 7)');
+  await sql(first, 'delete from hurry.t where v = 7');
+  await sql(first, 'drop table hurry.u');
+  const page = await open({}, '/#query');
+  await logIn(page);
+  await ask(page, 'undo last');
+  await page
+    .getByRole('dialog')
+    .getByText(/delete from hurry.t where v = 7.*drop table hurry.u/u)
+    .waitFor();
+  expect(await sql(first, 'select v from hurry.t')).toEqual([]);
+  await confirm(page, 'Undo your last change');
+  await until(async () => (await sql(first, 'select v from hurry.t')).length === 1);
+});
+
 async function expectCells(page: Page, cells: readonly string[]): Promise<void> {
   await until(async () => {
     expect(await page.getByRole('gridcell').allTextContents()).toEqual(cells);
