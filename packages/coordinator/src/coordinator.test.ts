@@ -76,6 +76,7 @@ test('a database with capitals in the URL keeps the computed properties of the r
     onChange: () => () => {},
     database: async () => undefined,
     execute: async () => ({ kind: 'affected', rows: 0 }),
+    feed: { noteUnlisted: async () => {} },
   };
   const context = {
     __proto__: { clientAddress: '10.0.0.1' },

@@ -206,7 +206,9 @@ test.each(['sealSuccessors', 'replaceSuccessors'] as const)(
   async (call) => {
     const { root, rows, undoWith, restart } = await openPair();
     const fail = () => Promise.reject(new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL));
-    await expect(undoWith(() => ({ [call]: fail }))).rejects.toThrow(TaosError);
+    await expect(undoWith(() => ({ [call]: fail }))).rejects.toMatchObject({
+      detail: expect.stringContaining(DROP),
+    });
     expect(await rows()).toEqual(MERGED.slice(1));
     await restart('kill');
     await root.run('insert or replace into a values (3, 33, null)', 'undo last');

@@ -85,3 +85,21 @@ test('during an upgrade, each measurement has its own change', async () => {
   await influx("delete where host = 'a'");
   expect(await changes()).toMatchObject([{ name: 'm1' }, { name: 'm0' }]);
 });
+
+test('measurements that are too large to copy return after a compaction', async () => {
+  // A delete keeps links to files after its first million values.
+  const FIELDS = Array.from({ length: 100 }, (_, i) => `f${i}=${i}`).join();
+  const { influx, write, run, total } = await open(3);
+  for (const name of ['m0', 'm1', 'm2'])
+    for (let from = 0; from < 7000; from += 1000)
+      await write(
+        Array.from(
+          { length: 1000 },
+          (_, i) => `${name},host=a v=1,${FIELDS} ${SECOND - 1 - from - i}`,
+        ),
+      );
+  await run('flush database d');
+  await influx("delete where host = 'a'");
+  await run('compact database d');
+  expect([await total(), await run('undo last'), await total()]).toEqual([30, [[21_003]], 21_033]);
+});

@@ -5,7 +5,7 @@ import { printStatement, printTableName, type Undo } from '@tdnode/sql';
 import { rollupsOfSchema } from '../history/stored-states.ts';
 import type { ZonedSession } from '../sessions/sessions.ts';
 import type { SqlResult } from '../sql-service.ts';
-import { afterProgress } from '../statements/partial-failure.ts';
+import { PartialFailure, afterProgress } from '../statements/partial-failure.ts';
 import { failureOf } from '../write/write-errors.ts';
 import { noteAbsentRows } from './absent-rows.ts';
 import { chooseChange, lastChangeWarnings, type ChosenChange } from './chosen-change.ts';
@@ -41,9 +41,16 @@ export async function executeUndo(
   environment: UndoEnvironment,
 ): Promise<SqlResult> {
   const chosen = await chooseChange(statement, session.user, environment.select);
-  const result = await undoChange(statement, chosen, session, environment);
-  const { warning, ...rest } = result;
-  return withWarnings(rest, [...lastChangeWarnings(statement, chosen), warning]);
+  const ofLast = lastChangeWarnings(statement, chosen);
+  try {
+    const { warning, ...result } = await undoChange(statement, chosen, session, environment);
+    return withWarnings(result, [...ofLast, warning]);
+  } catch (error) {
+    // A part of the change is back, so the user must learn which change that is.
+    if (!(error instanceof PartialFailure) || ofLast.length === 0) throw error;
+    const detail = [error.detail, ...ofLast].join('; ');
+    throw new PartialFailure(error.code, error.message, { detail, cause: error });
+  }
 }
 
 async function undoChange(
