@@ -152,6 +152,12 @@ const CASES = {
   closeCarrier: [linear(() => ({ id: CARRIED_DB }))],
   putUndoable: [constant((n) => ({ db, undoable: sample.undoable(n) }))],
   dropUndoables: [constant(() => ({ db, ids: [Uid.other] }))],
+  putUnlisted: [
+    constant(() => ({
+      user: 'root',
+      unlisted: { sql: 'drop table t', canUndrop: true, nextId: 1 },
+    })),
+  ],
   putJob: [linear((n) => ({ job: sample.job(n) }))],
 
   putStream: [constant((n) => ({ db, stream: sample.stream(n) }))],
