@@ -122,3 +122,4 @@ export { Cursor } from './parser/cursor.ts';
 export { parseExpression } from './parser/expression.ts';
 export { parseName, parseTableName } from './parser/name.ts';
 export { parseDuplicateRule } from './parser/duplicate-rule.ts';
+export { writtenNumber } from './ast/written-number.ts';

@@ -7,7 +7,14 @@ import {
   type Schema,
   type TimeZone,
 } from '@tdnode/common';
-import { asLiterals, expressionsOf, partsOf, printExpression, type Expression } from '@tdnode/sql';
+import {
+  writtenNumber,
+  asLiterals,
+  expressionsOf,
+  partsOf,
+  printExpression,
+  type Expression,
+} from '@tdnode/sql';
 import type { ChangeByCondition } from './correction.ts';
 
 const MS_PER_MINUTE = 60_000;
@@ -83,7 +90,7 @@ function offsetSlip(
   offset: Expression,
   { precision }: SlipContext,
 ): string | undefined {
-  const ticks = Math.abs(constantOf(offset) ?? 0);
+  const ticks = Math.abs(writtenNumber(offset) ?? 0);
   const { name, ticksPerMs } = UNITS[precision];
   const ms = ticks / ticksPerMs;
   const isDaysInSeconds = ms % SECONDS_PER_DAY === 0 && ms % MS_PER_DAY !== 0;
@@ -93,7 +100,7 @@ function offsetSlip(
 }
 
 function boundSlip(bound: Expression, { precision, zone }: SlipContext): string | undefined {
-  const ticks = constantOf(bound) ?? 0;
+  const ticks = writtenNumber(bound) ?? 0;
   const { name, ticksPerMs } = UNITS[precision];
   const ms = ticks / ticksPerMs;
   const isLikelyIn = (finer: number): boolean =>
@@ -132,18 +139,6 @@ function isTime(expression: Expression, context: SlipContext): boolean {
     default:
       return false;
   }
-}
-
-/** The value of a number, or of a product such as `30 * 86400`. */
-function constantOf(expression: Expression): number | undefined {
-  if (expression.kind === 'number') return Number(expression.text);
-  if (expression.kind === 'unary' && expression.op === '-') {
-    const value = constantOf(expression.operand);
-    return value === undefined ? undefined : -value;
-  }
-  if (expression.kind !== 'binary' || expression.op !== '*') return undefined;
-  const [left, right] = [constantOf(expression.left), constantOf(expression.right)];
-  return left === undefined || right === undefined ? undefined : left * right;
 }
 
 function isDate(expression: Expression): boolean {

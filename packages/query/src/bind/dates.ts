@@ -9,10 +9,7 @@ import { literalText } from '../scalar/literals.ts';
 import { BIGINT, isInteger, isNumber } from '../scalar/value-types.ts';
 import type { Operand } from './bound-numbers.ts';
 import type { BindContext, Site } from './context.ts';
-import { meaningOf } from './time-meaning.ts';
-
-/** Over 2,700 years. A greater number was meant as ticks, and as days it would pass every row. */
-const MAX_DAYS = 1_000_000;
+import { isTickCount, meaningOf } from './time-meaning.ts';
 
 /** The fields of a duration, as in PostgreSQL: whole units since the last multiple of the period. */
 const DURATION_FIELDS: ReadonlyMap<
@@ -35,6 +32,13 @@ export function meaningAt(
   return context.dialect.typing === undefined ? meaningOf(written, value, scope) : undefined;
 }
 
+/** Like `meaningAt`, for an operand whose other side is a date or a number of days. */
+function meaningBesideDays(operand: Operand, site: Site): TimeMeaning | undefined {
+  const { value } = operand;
+  const isTicks = value.kind === 'constant' && isNumber(value) && isTickCount(Number(value.value));
+  return isTicks ? 'duration' : meaningAt(operand, site);
+}
+
 /** `date ± days`, `days + date` and `date - date`. Undefined for any other operation. Throws TaosError. */
 export function dateArithmetic(
   op: string,
@@ -45,7 +49,7 @@ export function dateArithmetic(
   const hasTime = left.value.type === SqlType.TIMESTAMP || right.value.type === SqlType.TIMESTAMP;
   if (!hasTime || (op !== '+' && op !== '-')) return undefined;
   const { context } = site;
-  const [a, b] = [meaningAt(left, site), meaningAt(right, site)];
+  const [a, b] = [meaningBesideDays(left, site), meaningBesideDays(right, site)];
   if (a === 'date' && b === 'date')
     return op === '-' ? daysBetween(left.value, right.value, context) : undefined;
   if (a === 'date' && b !== 'duration' && isNumber(right.value))
@@ -66,10 +70,10 @@ function plusDays(date: Expr, op: string, days: Expr, context: BindContext): Exp
 }
 
 function requireDayCount(days: number): void {
-  if (Number.isInteger(days) && Math.abs(days) <= MAX_DAYS) return;
+  if (Number.isInteger(days)) return;
   throw invalidOperation(
     'invalid expression',
-    `beside a date, ${days} counts days, and must be an integer of at most ${MAX_DAYS}; for another unit, write a duration such as 12h`,
+    `beside a date, ${days} counts days, and must be an integer; for another unit, write a duration such as 12h`,
   );
 }
 
@@ -84,7 +88,8 @@ export function besideTicks(operand: Operand, other: Operand, site: Site): Expr 
   const { value } = operand;
   // Most operands are excluded by their types, without a look at how they are written.
   if (value.type !== SqlType.BIGINT || meaningAt(operand, site) !== 'days') return value;
-  const isTicks = other.value.type === SqlType.TIMESTAMP || meaningAt(other, site) === 'duration';
+  const isTicks =
+    other.value.type === SqlType.TIMESTAMP || meaningBesideDays(other, site) === 'duration';
   return isTicks ? daysInTicks(value, site.context) : value;
 }
 

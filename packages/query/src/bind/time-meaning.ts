@@ -3,7 +3,14 @@
  * `Expr`, although `today() - 1` counts ticks and `current_date - 1` days. So it goes by what is written.
  */
 import { SqlType, countWork } from '@tdnode/common';
-import type { Binary, Call, Cast, ColumnReference, Expression } from '@tdnode/sql';
+import {
+  writtenNumber,
+  type Binary,
+  type Call,
+  type Cast,
+  type ColumnReference,
+  type Expression,
+} from '@tdnode/sql';
 import type { Expr, TimeMeaning } from '../logical/expr.ts';
 import type { Scope } from './scope.ts';
 
@@ -24,6 +31,14 @@ const LIKE_ALL = words('coalesce ifnull nvl greatest least');
 const CONDITIONALS = words('if iif nvl2');
 /** Of a time, they return a number of ticks. */
 const DIFFERENCES = words('spread diff');
+
+/** Over 2,700 years. Nobody means a greater number as days. */
+const MAX_DAYS = 1_000_000;
+
+/** Whether a constant beside a date counts ticks, as in `current_date - 86400000`. Earlier releases read every number so. */
+export function isTickCount(constant: number | undefined): boolean {
+  return constant !== undefined && Math.abs(constant) > MAX_DAYS;
+}
 
 const knownKinds = new WeakMap<Scope, Map<Binary, Kind>>();
 
@@ -102,7 +117,11 @@ function rememberedKind(expression: Binary, scope: Scope): Kind {
 
 function kindOfBinary({ op, left, right }: Binary, scope: Scope | undefined): Kind {
   if (!['+', '-', '*', '/', '%'].includes(op)) return undefined;
-  const [a, b] = [kindOf(left, scope), kindOf(right, scope)];
+  const own = [kindOf(left, scope), kindOf(right, scope)];
+  const countsDays = op !== '*' && own.some((kind) => kind === 'date' || kind === 'days');
+  const [a, b] = [left, right].map((side, at) =>
+    countsDays && isTickCount(writtenNumber(side)) ? 'duration' : own[at],
+  );
   const hasDuration = a === 'duration' || b === 'duration';
   if (op === '/') return b === 'duration' || isPoint(a) ? undefined : a;
   if (op === '*' || op === '%') return hasDuration ? 'duration' : undefined;
