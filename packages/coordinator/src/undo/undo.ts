@@ -220,7 +220,7 @@ function leftOut({ change: { id, effect, isShared }, counts }: UndoRun): string[
   if (expired > 0) warnings.push(`${expired} rows are older than keep, and were not stored`);
   if (dropped > 0) {
     const what = noun === 'rows' ? 'rows belong to dropped tables' : 'tables are dropped';
-    warnings.push(`${dropped} ${what}; undrop those, and run undo ${id} again`);
+    warnings.push(`${dropped} ${what}; undrop those that are not purged, and run undo ${id} again`);
   }
   return warnings;
 }
