@@ -116,3 +116,18 @@ test.each(MERGES.map((merge, at) => ({ ...merge, db: `merged${at}` })))(
     await end();
   },
 );
+
+test('tables that were dropped together are copied together, and namesakes in turn', async () => {
+  const { paused, settles, column, end } = await begin('batched', '', { options: 'update 1' });
+  const put = (name: string, v: number): string =>
+    `insert into ${name} using m tags (2) values (${T}, ${v}, 0) (${T + v}, ${v}, 0)`;
+  const drop = 'drop tables from m where site = 2';
+  await paused(put('b', 3), put('c', 4), drop, put('b', 5), put('c', 6), drop);
+  await settles('superset');
+  expect(await column('v from m where site = 2 order by v')).toEqual([3, 4, 5, 5, 6, 6]);
+  const { feed } = plant.core.coordinatorOptions.mnode;
+  const dropped = await feed.droppedSince({ db: 'batched', schema: undefined, time: 0 });
+  const groups = await feed.droppedTables({ db: 'batched', uids: dropped.map(({ uid }) => uid!) });
+  expect(groups.map(({ tables }) => tables.map(({ name }) => name).join())).toEqual(['b,c', 'b,c']);
+  await end();
+});

@@ -29,7 +29,7 @@ export function schemaNameOf(db: DbState, { name, stableUid }: Dropped): string 
 export function droppedTables(db: DbState, uids: readonly number[]): DroppedSchema[] {
   const wanted = new Set(uids);
   const mayHaveChildren = uids.some((uid) => !db.dropped.has(uid));
-  return [...db.dropped.values()].flatMap((entry) => {
+  const schemas = [...db.dropped.values()].flatMap((entry) => {
     const isWanted = wanted.has(entry.id);
     if (!isWanted && !(entry.what === 'stable' && mayHaveChildren)) return [];
     const tables: DroppedSchema['tables'][number][] = [];
@@ -47,6 +47,28 @@ export function droppedTables(db: DbState, uids: readonly number[]): DroppedSche
     if (found === undefined || (tables.length === 0 && !isEmptySupertable)) return [];
     return { name: found.name, uid: found.uid, schema: found.schema, tables };
   });
+  return joinNeighbours(schemas);
+}
+
+/**
+ * Each child table has a drop of its own, and a pipe makes several requests per element. It tells the
+ * tables of an element apart by their names, and sends the later of two namesakes last.
+ */
+function joinNeighbours(schemas: readonly DroppedSchema[]): DroppedSchema[] {
+  const joined: (DroppedSchema & { tables: DroppedSchema['tables'][number][] })[] = [];
+  const names = new Set<string>();
+  for (const one of schemas) {
+    const { uid, tables } = one;
+    if (joined.at(-1)?.uid !== uid || tables.some(({ name }) => names.has(name))) {
+      joined.push({ ...one, tables: [] });
+      names.clear();
+    }
+    for (const table of tables) {
+      joined.at(-1)!.tables.push(table);
+      names.add(table.name);
+    }
+  }
+  return joined;
 }
 
 function schemaOf(db: DbState, entry: Dropped): Omit<DroppedSchema, 'tables'> | undefined {
