@@ -1,6 +1,6 @@
 /**
  * The loop that every write runs, whether its rows come as SQL, as points or as typed batches:
- * prepare the catalog, encode, send, and retry once if the catalog was outdated. A retry leaves out
+ * prepare the catalog, encode, send, and retry if the catalog was outdated. A retry leaves out
  * the tables whose rows are already stored.
  */
 import { pausedForSplit } from '@tdnode/client';
@@ -26,7 +26,7 @@ export interface WriteSource<Result> {
   next(progress: Progress): readonly VgroupSubmit[] | Promise<void>;
   /**
    * Invalidates cached state that may have caused an error, and returns whether a retry can
-   * succeed. Called at most once per write, and also after each pause for a vgroup split.
+   * succeed. Called before each retry, and after each pause for a vgroup split.
    */
   recover(error: TaosError): boolean;
   /** The outcome, once the payloads returned last are stored. */
@@ -34,11 +34,17 @@ export interface WriteSource<Result> {
 }
 
 /**
- * The maximum number of calls of `next`, counted anew after a pause for a split. It is enough to
+ * The maximum number of calls of `next`, counted anew after a split's pause or a drop. It is enough to
  * prepare a new database, supertable and child tables for both attempts, with some concurrent
  * schema changes.
  */
 const MAX_ROUNDS = 16;
+
+/**
+ * How often a write is sent again because one of its tables is gone. `drop tables` and `drop series`
+ * work in steps, so a retry can meet the next of them.
+ */
+const MAX_RETRIES_AFTER_DROPS = 16;
 
 /** Stores the rows of a source; throws TaosError. */
 export async function runWrite<Result>(
@@ -48,7 +54,7 @@ export async function runWrite<Result>(
 ): Promise<Result> {
   const submission = new Submission(vnodes);
   let isRetry = false;
-  for (let round = 0, pauses = 0; round < MAX_ROUNDS; round++) {
+  for (let round = 0, pauses = 0, drops = 0; round < MAX_ROUNDS; round++) {
     const step = source.next(submission);
     let failure: TaosError | undefined;
     if (step instanceof Promise) {
@@ -68,7 +74,13 @@ export async function runWrite<Result>(
       isRetry = false;
       continue;
     }
-    if (isRetry || !source.recover(failure)) throw failure;
+    const isDrop = failure.code === ErrorCode.TDB_INVALID_TABLE_ID;
+    if (isDrop && drops++ < MAX_RETRIES_AFTER_DROPS && source.recover(failure)) {
+      round = 0;
+      continue;
+    }
+    // Any other error that survives a fresh catalog would come again.
+    if (isDrop || isRetry || !source.recover(failure)) throw failure;
     isRetry = true;
   }
   throw new TaosError(ErrorCode.TSC_ACTION_IN_PROGRESS, undefined, {

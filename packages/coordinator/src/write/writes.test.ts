@@ -40,6 +40,8 @@ function cluster() {
     oldestMs: -Infinity,
     stored: [],
     nextUid: 10,
+    /** So many of the next writes find that their tables have just been dropped. */
+    drops: 0,
   };
   const create = (name) => {
     if (!tables.has(name))
@@ -79,6 +81,7 @@ function cluster() {
       const [{ buffer, columns, uids, rows, rowFrom, tsMin }] = readSubmit(
         payload.slice(0, trailerOf(payload)?.payloadBytes),
       );
+      if (state.drops-- > 0) tables.clear();
       const known = new Set(Array.from(tables.values(), ({ uid }) => uid));
       if (!uids.every((uid) => known.has(uid))) throw new TaosError(ErrorCode.TDB_INVALID_TABLE_ID);
       if (vgId === 3 && tsMin < state.oldestMs)
@@ -213,6 +216,20 @@ test.each(['writePoints', 'writeRows'])(
       [10, 3],
       [12, 4],
     ]);
+  },
+);
+
+test.each(['writePoints', 'writeRows'])(
+  '%s: a write outlasts the steps of a drop, but not an endless one',
+  async (way) => {
+    const world = cluster();
+    world.state.drops = 10;
+    expect(await world[way](['1', 1]).done).toMatchObject({ rows: 1 });
+    expect(world.state.stored).toEqual([[20, 1]]);
+    world.state.drops = Infinity;
+    await expect(world[way](['1', 2]).done).rejects.toMatchObject({
+      code: ErrorCode.TDB_INVALID_TABLE_ID,
+    });
   },
 );
 
