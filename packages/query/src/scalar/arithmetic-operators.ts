@@ -12,6 +12,18 @@ import { combineIntegers } from './times.ts';
 import { BIGINT, DOUBLE, isNullLiteral, isNumber, TIMESTAMP } from './value-types.ts';
 import { monotonicIn } from './trend.ts';
 
+/** The least value is its negation, since the 64-bit integer below that stands for NULL. */
+const MAX_TICKS = 2n ** 63n - 1n;
+
+/**
+ * Nanoseconds reach only from 1677 to 2262. A result that wrapped around would turn a bound in the far
+ * past into one in the future, which every row meets.
+ */
+function saturated(ticks: bigint): bigint {
+  if (ticks > MAX_TICKS) return MAX_TICKS;
+  return ticks < -MAX_TICKS ? -MAX_TICKS : ticks;
+}
+
 function resultOf(op: string, [a, b]: readonly ValueType[]): ValueType | undefined {
   const [left, right] = [a!, b!];
   if (isNumber(left) && isNumber(right)) return DOUBLE;
@@ -36,7 +48,7 @@ function operator(op: '+' | '-' | '*' | '/' | '%', trend: ScalarFunction['trend'
       if (type !== SqlType.DOUBLE) {
         return combineIntegers(a!.vector, b!.vector, evaluation, {
           numbers: (x, y) => Math.trunc(op === '+' ? x + y : x - y),
-          wide: (x, y) => BigInt.asIntN(64, op === '+' ? x + y : x - y),
+          wide: (x, y) => saturated(op === '+' ? x + y : x - y),
         });
       }
       const data = new Float64Array(to);
