@@ -74,6 +74,7 @@ export { MAX_TIME, MIN_TIME } from './types/all-time.ts';
 export { finerTimesOf } from './types/finer-times.ts';
 export { withTicks } from './exec/rows/result-ticks.ts';
 export { hasAggregate } from './bind/syntax.ts';
+export { isTickCount } from './bind/time-meaning.ts';
 export { storedColumns } from './scalar/program.ts';
 export { inDialect3 } from './dialect/postgres/in-dialect-3.ts';
 export { invalidInput } from './types/data-errors.ts';

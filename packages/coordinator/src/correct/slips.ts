@@ -7,6 +7,7 @@ import {
   type Schema,
   type TimeZone,
 } from '@tdnode/common';
+import { isTickCount } from '@tdnode/query';
 import {
   writtenNumber,
   asLiterals,
@@ -35,6 +36,9 @@ const UNITS = {
 /** Without parentheses, the clock's functions are parsed as columns too. */
 const TIME_COLUMNS = /^(?:_c0|_rowts|current_timestamp|localtimestamp)$/;
 const TIME_FUNCTIONS = /^(?:now|today|current_timestamp|localtimestamp|timetruncate|date_trunc)$/;
+const CLOCK_COLUMNS = /^(?:current_date|current_timestamp|localtimestamp)$/;
+/** They return a value of their argument. */
+const SELECTORS = /^(?:min|max|first|last|last_row)$/;
 const COMPARISONS = /^(?:[<>]=?|=|<>)$/;
 
 /** How a statement's times are read. */
@@ -60,8 +64,13 @@ export function findSlips(statement: ChangeByCondition, context: SlipContext): s
 }
 
 function slipsAt(expression: Expression, context: SlipContext): string[] {
-  const boundsOf = (operand: Expression, bounds: readonly Expression[]): string[] =>
-    isTime(operand, context) ? bounds.flatMap((bound) => boundSlip(bound, context) ?? []) : [];
+  const boundsOf = (operand: Expression, bounds: readonly Expression[]): string[] => {
+    if (isAge(operand, context))
+      return bounds.flatMap((bound) => offsetSlip(expression, bound, context) ?? []);
+    return isTime(operand, context)
+      ? bounds.flatMap((bound) => boundSlip(bound, context) ?? [])
+      : [];
+  };
   switch (expression.kind) {
     case 'duration': {
       const { amount, isCapitalM = false } = expression;
@@ -75,9 +84,12 @@ function slipsAt(expression: Expression, context: SlipContext): string[] {
       const { op, left, right } = expression;
       if (COMPARISONS.test(op)) return [...boundsOf(left, [right]), ...boundsOf(right, [left])];
       if (op !== '+' && op !== '-') return [];
-      const offset = isTime(left, context) ? right : isTime(right, context) ? left : undefined;
-      const slip = offset && offsetSlip(expression, offset, context);
-      return slip === undefined ? [] : [slip];
+      const offsetsOf = (time: Expression, offset: Expression): string | never[] => {
+        const isTicks =
+          isTime(time, context) || (isDate(time) && isTickCount(writtenNumber(offset)));
+        return (isTicks ? offsetSlip(expression, offset, context) : undefined) ?? [];
+      };
+      return [offsetsOf(left, right), offsetsOf(right, left)].flat();
     }
     default:
       return [];
@@ -86,7 +98,7 @@ function slipsAt(expression: Expression, context: SlipContext): string[] {
 
 /** A program that counts ticks on purpose adds whole minutes, or more than a day. */
 function offsetSlip(
-  sum: Expression,
+  whole: Expression,
   offset: Expression,
   { precision }: SlipContext,
 ): string | undefined {
@@ -96,7 +108,7 @@ function offsetSlip(
   const isDaysInSeconds = ms % SECONDS_PER_DAY === 0 && ms % MS_PER_DAY !== 0;
   const isMeant = ms >= MS_PER_DAY || (ms % MS_PER_MINUTE === 0 && !isDaysInSeconds);
   if (ticks === 0 || isMeant) return undefined;
-  return `in ${printExpression(asLiterals(sum))}, the number is read as ${ticks} ${name}, and other units need a letter, as in ${ticks}s or ${ticks}d`;
+  return `in ${printExpression(asLiterals(whole))}, the number is read as ${ticks} ${name}, and other units need a letter, as in ${ticks}s or ${ticks}d`;
 }
 
 function boundSlip(bound: Expression, { precision, zone }: SlipContext): string | undefined {
@@ -124,7 +136,13 @@ function isTime(expression: Expression, context: SlipContext): boolean {
       return found?.type === SqlType.TIMESTAMP || TIME_COLUMNS.test(expression.name);
     }
     case 'call':
-      return TIME_FUNCTIONS.test(expression.name);
+      return SELECTORS.test(expression.name)
+        ? expression.args.some((arg) => isTime(arg, context))
+        : TIME_FUNCTIONS.test(expression.name);
+    case 'subquery':
+      return expression.select.branches.every(
+        ({ items: [item] }) => item !== undefined && isTime(item.expression, context),
+      );
     case 'cast':
       return expression.type.startsWith('timestamp');
     case 'string':
@@ -139,6 +157,17 @@ function isTime(expression: Expression, context: SlipContext): boolean {
     default:
       return false;
   }
+}
+
+/** Whether it is the ticks from a time to the present, as in `now - ts`. Two dates would give days. */
+function isAge(expression: Expression, context: SlipContext): boolean {
+  if (expression.kind !== 'binary' || expression.op !== '-') return false;
+  const { left, right } = expression;
+  const isClock =
+    left.kind === 'now' ||
+    (left.kind === 'call' && TIME_FUNCTIONS.test(left.name)) ||
+    (left.kind === 'column' && CLOCK_COLUMNS.test(left.name));
+  return isClock && (isTime(right, context) || (isDate(right) && !isDate(left)));
 }
 
 function isDate(expression: Expression): boolean {
