@@ -1,5 +1,5 @@
 /** Columns and names that come back at the source. Each test has its own databases. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { T } from './meters.ts';
 import { startPair } from './pair.ts';
 import { beginOn } from './small-pipe.ts';
@@ -129,5 +129,27 @@ test('tables that were dropped together are copied together, and namesakes in tu
   const dropped = await feed.droppedSince({ db: 'batched', schema: undefined, time: 0 });
   const groups = await feed.droppedTables({ db: 'batched', uids: dropped.map(({ uid }) => uid!) });
   expect(groups.map(({ tables }) => tables.map(({ name }) => name).join())).toEqual(['b,c', 'b,c']);
+  await end();
+});
+
+test('an undo that merges a successor while the pipe defines it leaves one copy', async () => {
+  const { here, paused, settles, column, end } = await begin('overtaken');
+  const { feed } = plant.core.coordinatorOptions.mnode;
+  const { locateTables } = feed;
+  // The pipe has found the successor, and asks what has become of the table whose copy has its name.
+  const undone = new Promise((resolve) => {
+    vi.spyOn(feed, 'locateTables').mockImplementationOnce(async (request) => {
+      resolve(await here('undo last'));
+      return locateTables(request);
+    });
+  });
+  await paused(
+    'drop tables from m where site = 1',
+    `insert into a using m tags (1) values (${T + 2}, 3, 0)`,
+  );
+  await undone;
+  await settles('equal');
+  expect(await column('v from m order by v')).toEqual([0, 1, 2, 3]);
+  expect(await column('v from a')).toEqual([0, 1, 2, 3]);
   await end();
 });

@@ -104,9 +104,14 @@ export class Copier {
       const fates = await fatesOf(pipe, named);
       const gone = named.filter(({ uid }) => !holders.has(uid) && fates.get(uid)?.kind === 'gone');
       if (options.isRestored !== true) await this.#defineDropped(gone, options.mode);
+      const wantedNames = new Map(conflicts.map(({ holder, name }) => [holder?.uid, name]));
       for (const [uid, fate] of fates) {
         // The name will be free once the drop is copied. A restore has undone the drop instead.
         if (fate.kind === 'dropping' && options.isRestored !== true) continue;
+        // The holder has got its name back since the group was looked up, as by an undo. The table that
+        // wants the name stays held until it is looked up again, or it would get a second copy.
+        const hasReturned = fate.kind === 'exists' && wantedNames.get(uid) === fate.name;
+        if (hasReturned && options.isDropped !== true) continue;
         holders.set(uid, { uid, exists: fate.kind === 'exists' });
         // The target sets it aside or lends it to a dropped table, so it must be defined again.
         if (fate.kind === 'exists')
