@@ -84,3 +84,4 @@ export { floatText, postgresTexts } from './scalar/postgres/write-value.ts';
 export { isTemporal } from './scalar/value-types.ts';
 export type { PlanSteps } from './plan/plan-steps.ts';
 export { chooseVgroups } from './physical/choose-vgroups.ts';
+export * as thresholds from './tuning/thresholds.ts';

@@ -1,13 +1,4 @@
-import type { PlanTarget } from '@tdnode/query';
-
-/** The maximum input bytes to merge on the calling thread: a few milliseconds of work. */
-const MAX_LOCAL_BYTES = 1024 * 1024;
-/**
- * The maximum number of rows that an operator, such as a join, may generate on the calling thread.
- */
-const MAX_LOCAL_ROWS = 32_768;
-/** The maximum number of inputs to merge on the calling thread. */
-const MAX_LOCAL_INPUTS = 256;
+import { thresholds, type PlanTarget } from '@tdnode/query';
 
 /** Aborts a merge on the calling thread so that it can restart on a merge thread. */
 export class TooLargeHere extends Error {
@@ -45,7 +36,7 @@ export class PlanInputs {
   stream(target: PlanTarget): ReplayableStream {
     let stream = this.#streams.get(target);
     if (stream === undefined) {
-      if (this.#streams.size >= MAX_LOCAL_INPUTS) this.#abortLocalMerge();
+      if (this.#streams.size >= thresholds.MAX_LOCAL_INPUTS.value) this.#abortLocalMerge();
       stream = new ReplayableStream(this.#open(target)[Symbol.asyncIterator](), this);
       this.#streams.set(target, stream);
     }
@@ -96,7 +87,7 @@ export class PlanInputs {
   count(bytes: number): void {
     this.#arrived();
     this.#bytes += bytes;
-    if (this.#bytes > MAX_LOCAL_BYTES) this.#abortLocalMerge();
+    if (this.#bytes > thresholds.MAX_LOCAL_BYTES.value) this.#abortLocalMerge();
   }
 
   /**
@@ -105,7 +96,7 @@ export class PlanInputs {
    */
   expect(rows: number): void {
     if (this.isMoved) throw new TooLargeHere();
-    if (rows > MAX_LOCAL_ROWS) this.#abortLocalMerge();
+    if (rows > thresholds.MAX_LOCAL_ROWS.value) this.#abortLocalMerge();
   }
 
   #abortLocalMerge(): void {

@@ -6,10 +6,8 @@ import {
   type Batch,
   type TagValue,
 } from '@tdnode/common';
-import type { QueryPlan, ResultRows } from '@tdnode/query';
+import { thresholds, type QueryPlan, type ResultRows } from '@tdnode/query';
 
-/** The planner does without a larger result. */
-const MAX_BYTES = 4 * 1024 * 1024;
 /** The memory that a value takes in a row, besides its bytes. */
 const VALUE_BYTES = 48;
 
@@ -29,7 +27,7 @@ export async function readForPlanner(
   const areWide = columns.map(({ type }) => type === SqlType.TIMESTAMP && precision === 'ns');
   for await (const batch of batches) {
     bytes += batchBytes(batch);
-    if (bytes > MAX_BYTES) {
+    if (bytes > thresholds.MAX_PLANNER_RESULT_BYTES.value) {
       claim.set(0);
       return undefined;
     }

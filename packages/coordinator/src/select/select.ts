@@ -24,7 +24,13 @@ import {
   type Session,
   type VnodeService,
 } from '@tdnode/contracts';
-import type { PlanCache, PlanEnvironment, PlanTarget, QueryPlan } from '@tdnode/query';
+import {
+  thresholds,
+  type PlanCache,
+  type PlanEnvironment,
+  type PlanTarget,
+  type QueryPlan,
+} from '@tdnode/query';
 import { tablesOf, type Explain, type SelectStatement } from '@tdnode/sql';
 import { requireStillReadable } from '../access/rights.ts';
 import { emptyIfDropped } from '../catalog/dropped-vgroups.ts';
@@ -288,14 +294,16 @@ export async function executeExplain(
 
 /** Planning yields to the event loop before it starts on a select list with this many items. */
 const WIDE_ITEMS = 500;
-/** A larger step of planning, about 500 selects or 5,000 columns, moves it to a merge thread. */
-const LOCAL_STEP_UNITS = 4_000_000;
 
 /** Undefined on a cache miss, and if the where clause is too costly to bind on this thread. */
 function cachedPlan({ statement, planEnvironment, environment }: SelectRun): QueryPlan | undefined {
   const { plans, merges } = environment;
   try {
-    return plans?.find(statement, planEnvironment, merges && LOCAL_STEP_UNITS);
+    return plans?.find(
+      statement,
+      planEnvironment,
+      merges && thresholds.MAX_LOCAL_PLANNING_UNITS.value,
+    );
   } catch (error) {
     if (isTooComplex(error)) return undefined;
     throw error;
@@ -306,7 +314,7 @@ function cachedPlan({ statement, planEnvironment, environment }: SelectRun): Que
 async function makePlan(selectRun: SelectRun): Promise<QueryPlan> {
   const { statement, planEnvironment, environment, account } = selectRun;
   const { plans, merges } = environment;
-  const maxUnits = merges && LOCAL_STEP_UNITS;
+  const maxUnits = merges && thresholds.MAX_LOCAL_PLANNING_UNITS.value;
   const required: PlanRequest['required'] = [];
   let plan: QueryPlan;
   try {

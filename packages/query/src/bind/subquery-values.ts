@@ -7,9 +7,7 @@ import type { InSubquery, SelectStatement, Subquery } from '@tdnode/sql';
 import { newField, type Expr, type Exprs, type Named } from '../logical/expr.ts';
 import { haveSameKeys } from '../logical/join-keys.ts';
 import type { ValueType } from '../scalar/scalar-function.ts';
-
-/** The most values that are compared one by one, where `in` does not apply. */
-const MAX_COMPARED = 8;
+import { MAX_COMPARED_VALUES } from '../tuning/thresholds.ts';
 
 /** All rows of a subquery that matter to its expression. */
 export interface SubqueryResult {
@@ -59,7 +57,7 @@ export class SubqueryValues {
       haveSameKeys(left, type)
     )
       return exprs.call('in', [left, ...constants]);
-    if (constants.length > MAX_COMPARED) return undefined;
+    if (constants.length > MAX_COMPARED_VALUES.value) return undefined;
     return constants
       .map((expr) => exprs.inliner([{ field, expr }])(test))
       .reduce((a, b) => exprs.call('or', [a, b]));

@@ -26,12 +26,7 @@ import { groupOrderOf, groupsInOrder, orderOfTables } from './groups.ts';
 import type { SpanLookup, TagSpan } from './tag-spans.ts';
 import { windowCutter } from '../operators/window.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
-
-/** The most bytes of a join's small side that are sent to the vgroups. */
-const MAX_SENT_BYTES = 4 * 1024 * 1024;
-
-/** A group is filled without a pause, for which writes would wait. */
-const MAX_FILLED_WINDOWS = 131_072;
+import { MAX_FILLED_WINDOWS, MAX_SENT_INPUT_BYTES } from '../tuning/thresholds.ts';
 
 /** What the operator above a node needs. */
 export interface Demand {
@@ -184,7 +179,9 @@ function hasFewWindows({ window, range: { from, to } }: Pick<Fill, 'window' | 'r
   const times = timeArithmetic(window.precision);
   const windows = windowCutter(window);
   const start = windows.first(from);
-  return times.between(from, to) <= MAX_FILLED_WINDOWS * times.between(start, windows.next(start));
+  return (
+    times.between(from, to) <= MAX_FILLED_WINDOWS.value * times.between(start, windows.next(start))
+  );
 }
 
 /** With a limit, the result has the first rows of each vgroup. */
@@ -309,7 +306,9 @@ function sentRowsOf(node: PhysicalNode): SentRows | undefined {
   const batches = batchesOfValues.get(node) ?? valueBatches(node);
   batchesOfValues.set(node, batches);
   const bytes = batches.reduce((sum, batch) => sum + batchBytes(batch), 0);
-  return bytes > MAX_SENT_BYTES ? undefined : { columns: node.columns, batches, operators: [] };
+  return bytes > MAX_SENT_INPUT_BYTES.value
+    ? undefined
+    : { columns: node.columns, batches, operators: [] };
 }
 
 function isVolatile({ steps }: Program): boolean {

@@ -22,12 +22,10 @@ import type { SpanLookup, TagQuestion } from './tag-spans.ts';
 import { isWorthwhile } from './worthwhile.ts';
 import { splitAggregate } from './split-aggregate.ts';
 import { retainsValues } from '../physical/aggregate-shape.ts';
+import { FEW_TOP_ROWS, MAX_MEMORY_SHARES } from '../tuning/thresholds.ts';
+import { unlessOff } from '../tuning/rule-switches.ts';
 
 const NO_LIMIT: RowLimit = { limit: undefined, offset: 0 };
-/** Beyond this many, the sorts of a plan's parts would get too little memory each to be efficient. */
-const MAX_SHARES = 8;
-/** A sort that keeps no more rows needs little memory. */
-const FEW_TOP_ROWS = 32_768;
 
 /** A plan with parts, which is right only as long as the answers to its questions are. */
 export interface DistributedPlan {
@@ -42,7 +40,8 @@ export function distribute(plan: QueryPlan, lookUp: SpanLookup): DistributedPlan
   const distributor = new Distributor(plan.precision, lookUp);
   const root = distributor.rewrite(plan.root);
   const { gathers, questions } = distributor;
-  return gathers.length === 0 ? undefined : { plan: { ...plan, root }, gathers, questions };
+  if (gathers.length === 0) return undefined;
+  return unlessOff('distribute', { plan: { ...plan, root }, gathers, questions });
 }
 
 /** False if `distribute` would find nothing. It is a quick test, which most short queries fail. */
@@ -124,7 +123,7 @@ class Distributor {
     const { source, operators, sortedBy } = rows;
     // Sorts fill their memory and keep it until the end, all at the same time.
     const sorts = operators.some(
-      (one) => one.kind === 'sort' && (one.limit ?? Infinity) > FEW_TOP_ROWS,
+      (one) => one.kind === 'sort' && (one.limit ?? Infinity) > FEW_TOP_ROWS.value,
     );
     const common = {
       kind: 'part',
@@ -133,7 +132,7 @@ class Distributor {
       operators,
       partial,
       precision: this.#precision,
-      memoryShare: sorts ? 1 / Math.min(MAX_SHARES, source.targets.length) : 1,
+      memoryShare: sorts ? 1 / Math.min(MAX_MEMORY_SHARES.value, source.targets.length) : 1,
     } as const;
     // The vgroups of a dnode share one request if they have the very same part.
     const parts = new Map<Fragment, PlanPart>();

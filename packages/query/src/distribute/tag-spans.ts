@@ -5,14 +5,14 @@ import { KeyTable } from '../operators/key-table.ts';
 import type { AggregateMerge, Gather, PlanTarget, QueryPlan } from '../physical/nodes.ts';
 import type { PlanSteps } from '../plan/plan-steps.ts';
 import { ALL_TIME } from '../logical/ranges.ts';
+import {
+  FEW_COMPARED_TABLES,
+  MAX_COMPARED_TABLES,
+  ROWS_PER_COMPARED_TABLE,
+} from '../tuning/thresholds.ts';
 
-/** The tables whose tags are compared: however few their rows are, and at most. */
-const FEW_TABLES = 256;
-const MAX_TABLES = 32_768;
-/** The most that all vgroups together may list, in equal shares. */
-const MAX_LISTED = 4 * MAX_TABLES;
-/** Comparing the tags of a table costs about as much as gathering this many rows. */
-const ROWS_PER_TABLE = 32;
+/** All vgroups together list the tags of at most this many times the tables that are compared. */
+const LISTED_FACTOR = 4;
 
 /** The rows with equal values lie in one table, in one vgroup, or anywhere. */
 export type TagSpan = 'table' | 'vgroup' | 'any';
@@ -29,8 +29,11 @@ type Settings = Pick<QueryPlan, 'precision' | 'memoryBudgetBytes'>;
 /** The span, or `any` if the tables have too few rows for the answer to pay. */
 export function* findUsefulSpan(question: TagQuestion, settings: Settings): PlanSteps<TagSpan> {
   const tables = yield* countOf('tables', question, settings);
-  if (tables > MAX_TABLES) return 'any';
-  if (tables > FEW_TABLES && (yield* countOf('rows', question, settings)) < tables * ROWS_PER_TABLE)
+  if (tables > MAX_COMPARED_TABLES.value) return 'any';
+  if (
+    tables > FEW_COMPARED_TABLES.value &&
+    (yield* countOf('rows', question, settings)) < tables * ROWS_PER_COMPARED_TABLE.value
+  )
     return 'any';
   const span = yield* findSpan(question, settings);
   // One vnode would hold all rows at once, which the coordinator does as quickly.
@@ -40,7 +43,8 @@ export function* findUsefulSpan(question: TagQuestion, settings: Settings): Plan
 /** The span as it is now, or `any` if the tables are too many. */
 export function* findSpan(question: TagQuestion, settings: Settings): PlanSteps<TagSpan> {
   const { targets } = question;
-  const limit = Math.min(MAX_TABLES, Math.ceil(MAX_LISTED / targets.length)) + 1;
+  const share = Math.min(1, LISTED_FACTOR / targets.length);
+  const limit = Math.ceil(MAX_COMPARED_TABLES.value * share) + 1;
   const plans = targets.map((target) => tagsPlan(question, target, limit, settings));
   const lists = yield plans;
   if (lists === undefined) return 'any';

@@ -10,9 +10,8 @@ import { NO_DOUBLES } from './short-arrays.ts';
 import { sum } from './sum.ts';
 import { keyBytes, keyOf, decodeKey, encodeKey, jsonOfKeys, valueOfKey } from './value-key.ts';
 import type { Key } from './value-key.ts';
+import { MIN_SPILLED_VALUES } from '../tuning/thresholds.ts';
 
-/** A smaller set is not worth a write. It spills with its slot. */
-const MIN_SPILLED_VALUES = 32;
 /** V8 allows 2²⁴ values in a set. */
 const MAX_SET_VALUES = 15_000_000;
 /** The memory of the values in one part, and of a part's place. */
@@ -118,7 +117,7 @@ export class Distinct implements Aggregator {
   spill(write: (values: Batch) => SetPart): number {
     const before = this.#held;
     this.#sets.forEach(({ size }, slot) => {
-      if (size < MIN_SPILLED_VALUES) return;
+      if (size < MIN_SPILLED_VALUES.value) return;
       for (const values of this.takeValues(slot)) this.#addPart(slot, write(values));
     });
     this.isFull = false;

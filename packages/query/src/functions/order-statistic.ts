@@ -4,12 +4,9 @@
  * between their minimum and maximum, and the search repeats in the bucket that contains it.
  */
 import { maxNumber, minNumber } from '@tdnode/kernels';
+import { MAX_SORTED_VALUES, MIN_SAMPLED_VALUES } from '../tuning/thresholds.ts';
 
-/** Inputs up to this length are simply sorted. */
-const SORTED_BELOW = 512;
 const BUCKETS = 4096;
-/** The length from which sampling pays. */
-const SAMPLED_FROM = 32_768;
 const SAMPLE = 2048;
 /** Sample positions kept on each side of the expected one: seven standard deviations. */
 const SAMPLE_MARGIN = 160;
@@ -23,13 +20,13 @@ export function neighbours(values: Float64Array, rank: number): readonly [number
   let wanted = rank;
   /** The smallest value above the current candidates; NaN if there is none. */
   let above = NaN;
-  const sampled = values.length < SAMPLED_FROM ? undefined : bySample(values, rank);
+  const sampled = values.length < MIN_SAMPLED_VALUES.value ? undefined : bySample(values, rank);
   if (sampled !== undefined) {
     rest = sampled.values;
     wanted -= sampled.below;
     above = sampled.above;
   }
-  while (rest.length > SORTED_BELOW) {
+  while (rest.length > MAX_SORTED_VALUES.value) {
     const least = minNumber(rest, 0, rest.length);
     const greatest = maxNumber(rest, 0, rest.length);
     if (least === greatest)

@@ -8,6 +8,7 @@ import { canFail, conjunctsOf, isVolatile, operandsOf, type Expr, type Exprs } f
 import { sideFinder } from './join-keys.ts';
 import type { JoinNode } from './nodes.ts';
 import { isNeverNull } from './properties.ts';
+import { MAX_INEQUALITIES } from '../tuning/thresholds.ts';
 
 /** Both times are included. A row in which one is NULL matches nothing. */
 export interface Period<Time = Expr> {
@@ -23,9 +24,6 @@ interface Inequality {
   readonly earlier: Expr;
   readonly later: Expr;
 }
-
-/** All pairs of inequalities are compared, so only this many of each direction count. */
-const MAX_INEQUALITIES = 16;
 
 const [EARLIEST, LATEST] = sqlTypes[SqlType.BIGINT].range!;
 
@@ -44,7 +42,7 @@ export function joinPeriodsOf(join: JoinNode, exprs: Exprs): JoinPeriods | undef
   const leading = (from: keyof JoinPeriods, to: keyof JoinPeriods): Inequality[] =>
     inequalities
       .filter(({ earlier, later }) => sideOf(earlier) === from && sideOf(later) === to)
-      .slice(0, MAX_INEQUALITIES);
+      .slice(0, MAX_INEQUALITIES.value);
   const backward = leading('right', 'left');
   const choices = leading('left', 'right').flatMap((forth) =>
     backward.map((back) => ({

@@ -6,14 +6,11 @@ import type { AggregateNode, JoinNode, LogicalNode, ScanNode, SequenceNode } fro
 import { fieldOfScan, isPerTable } from './properties.ts';
 import { isNotNullOf, withinRange } from './ranges.ts';
 import { splitByTime } from './time-range.ts';
-
-/** One input is far smaller than another if it has this share of its rows. */
-export const SMALL_SHARE = 1 / 8;
-/** The share of rows that is assumed to pass a condition on their values. */
-const SELECTIVITY = 1 / 4;
-/** The rows that a group is assumed to have, and a group of whole tables. */
-const GROUP_ROWS = 10;
-const TABLE_ROWS = 1000;
+import {
+  ASSUMED_GROUP_ROWS,
+  ASSUMED_SELECTIVITY,
+  ASSUMED_TABLE_ROWS,
+} from '../tuning/thresholds.ts';
 
 /**
  * A scan with only those conditions that tags and block statistics decide, so that its rows are
@@ -34,7 +31,7 @@ export function countable(
   const isExact = rest.every((one) => isOfTable(one) || isNotNullOf(one, times));
   return {
     scan: { ...scan, filter: exprs.and(conditions), limit: undefined, tableLimit: undefined },
-    share: isExact ? 1 : SELECTIVITY,
+    share: isExact ? 1 : ASSUMED_SELECTIVITY.value,
   };
 }
 
@@ -48,7 +45,7 @@ export function expectedRows(
     case 'values':
       return node.rows.length;
     case 'filter':
-      return rowsOf(node.input) * SELECTIVITY;
+      return rowsOf(node.input) * ASSUMED_SELECTIVITY.value;
     case 'project':
     case 'sort':
     case 'window':
@@ -58,7 +55,7 @@ export function expectedRows(
       return rowsOf(node.input) * lengthOf(node);
     case 'limit': {
       const { input, keys, rows } = node;
-      const groups = keys.length === 0 ? 1 : rowsOf(input) / TABLE_ROWS + 1;
+      const groups = keys.length === 0 ? 1 : rowsOf(input) / ASSUMED_TABLE_ROWS.value + 1;
       return Math.min(rowsOf(input), groups * (rows.limit ?? Infinity));
     }
     case 'aggregate':
@@ -73,14 +70,14 @@ export function expectedRows(
 function lengthOf({ start, stop, step }: SequenceNode): number {
   const numberOf = (expr: Expr): number => (expr.kind === 'constant' ? Number(expr.value) : NaN);
   const steps = 'amount' in step ? (numberOf(stop) - numberOf(start)) / numberOf(step.amount) : NaN;
-  return Number.isFinite(steps) ? Math.max(0, steps + 1) : GROUP_ROWS;
+  return Number.isFinite(steps) ? Math.max(0, steps + 1) : ASSUMED_GROUP_ROWS.value;
 }
 
 function groupsOf({ input, keys, window }: AggregateNode, rows: number): number {
-  if (window !== undefined) return rows / GROUP_ROWS;
+  if (window !== undefined) return rows / ASSUMED_GROUP_ROWS.value;
   if (keys.length === 0) return 1;
   const areTables = input.kind === 'scan' && keys.every(({ expr }) => isPerTable(input, expr));
-  return rows / (areTables ? TABLE_ROWS : GROUP_ROWS);
+  return rows / (areTables ? ASSUMED_TABLE_ROWS.value : ASSUMED_GROUP_ROWS.value);
 }
 
 /** Keys are assumed to be unique on the smaller side, and its periods not to overlap. */

@@ -1,12 +1,10 @@
 import type { CodedColumn, Vector } from '@tdnode/common';
 import { takeRows } from './vectors.ts';
+import { MIN_COPIED_ROWS } from '../tuning/thresholds.ts';
 
 /** Shared and empty, since most gatherers never copy anything and a query may have thousands. */
 const NO_NUMBERS: Float64Array = new Float64Array(0);
 const NO_CODES: Int32Array = new Int32Array(0);
-
-/** From this many consecutive rows on, one copy is faster than a loop. */
-const RUN_ROWS = 64;
 
 /**
  * Copies selected rows into contiguous memory, so that functions see plain ranges. The memory is
@@ -21,17 +19,18 @@ export class Gatherer {
     if (this.#numbers.length < count)
       this.#numbers = new Float64Array(Math.max(count, this.#numbers.length * 2));
     const packed = this.#numbers;
+    const runRows = MIN_COPIED_ROWS.value;
     for (let i = 0; i < count;) {
       // A measurement that passes a filter tends to do so for a while.
       const first = selection[i]!;
       let end = i;
       while (
-        end + RUN_ROWS <= count &&
-        selection[end + RUN_ROWS - 1] === first + end - i + RUN_ROWS - 1
+        end + runRows <= count &&
+        selection[end + runRows - 1] === first + end - i + runRows - 1
       )
-        end += RUN_ROWS;
+        end += runRows;
       if (end > i) packed.set(data.subarray(first, first + end - i), i);
-      for (i = end, end = Math.min(count, i + RUN_ROWS); i < end; i++)
+      for (i = end, end = Math.min(count, i + runRows); i < end; i++)
         packed[i] = data[selection[i]!]!;
     }
     return packed;

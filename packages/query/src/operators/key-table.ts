@@ -6,12 +6,10 @@ import { firstBucket, nextBucket, withEntry } from './hash-buckets.ts';
 import { sameRowsEnd } from './vectors.ts';
 import { KeyColumn } from './key-column.ts';
 import { orderByKeys } from './key-order.ts';
+import { MIN_KEY_RUN_ROWS } from '../tuning/thresholds.ts';
 
 /** The result of a search for a key that is not in the table. */
 export const NO_GROUP = -1;
-
-/** A run of this many equal keys is looked up once. */
-const MIN_RUN_ROWS = 16;
 
 /** The codes of the rows being looked up, per key column, and their hashes. */
 const rowCodes: Float64Array[] = [];
@@ -88,10 +86,10 @@ export class KeyTable {
     for (let at = from; at < to;) {
       const count = Math.min(LOOK_UP_ROWS, to - at);
       const run = compared === undefined ? 1 : sameRowsEnd(compared, at, to) - at;
-      const looked = run < MIN_RUN_ROWS ? count : 1;
+      const looked = run < MIN_KEY_RUN_ROWS.value ? count : 1;
       this.#encode(vectors, at, looked, like, true);
       this.#lookUpAll(looked, into, at, true);
-      if (run < MIN_RUN_ROWS) at += count;
+      if (run < MIN_KEY_RUN_ROWS.value) at += count;
       else into.fill(into[at]!, at, (at += run));
     }
   }

@@ -11,6 +11,7 @@ import type { RowOutput, ScanColumn } from '@tdnode/contracts';
 import { valueOfTable as computedOfTable } from '../scalar/evaluate.ts';
 import type { ScanBlock, ScanTable } from '../scan.ts';
 import { ColumnBuilder } from '../column-builder.ts';
+import { TEXT_ROWS } from '../tuning/thresholds.ts';
 
 const encoder = new TextEncoder();
 
@@ -38,9 +39,6 @@ export function outputType(output: RowOutput, columns: readonly ScanColumn[]): S
   }
 }
 
-/** The most rows appended at a time if any column is a string, since strings may be long. */
-const TEXT_ROWS = 256;
-
 /** The bytes of string constants in each row. */
 function constantBytes(outputs: readonly RowOutput[]): number {
   let bytes = 0;
@@ -62,7 +60,7 @@ export class Projector {
   readonly #capacity: number;
   #rows = 0;
   /** The most rows to append at a time, which is less for tables with long tags. */
-  #textRows = TEXT_ROWS;
+  #textRows = TEXT_ROWS.value;
 
   constructor(outputs: readonly RowOutput[], columns: readonly ScanColumn[]) {
     this.#outputs = outputs;

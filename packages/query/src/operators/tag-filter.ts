@@ -4,11 +4,10 @@ import { valueOfTable } from '../scalar/evaluate.ts';
 import type { ScanTable } from '../scan.ts';
 import { Alternatives } from './alternatives.ts';
 import { tagListOf } from './listed-values.ts';
+import { MIN_ALTERNATIVES } from '../tuning/thresholds.ts';
 
 /** The work of one test. */
 const TEST_UNITS = 4;
-/** An `or` with fewer parts tests them all. */
-const MIN_ALTERNATIVES = 32;
 
 type Junction = Extract<Condition, { kind: 'and' | 'or' }>;
 
@@ -63,7 +62,7 @@ const alternatives = new WeakMap<Junction, Alternatives>();
 /** The parts that can decide the junction for this table. */
 function partsFor(junction: Junction, table: ScanTable): readonly Condition[] {
   const { kind, parts } = junction;
-  if (kind === 'and' || parts.length < MIN_ALTERNATIVES) return parts;
+  if (kind === 'and' || parts.length < MIN_ALTERNATIVES.value) return parts;
   let known = alternatives.get(junction);
   if (known === undefined) alternatives.set(junction, (known = new Alternatives(parts)));
   return known.of(table);

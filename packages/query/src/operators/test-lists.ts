@@ -1,8 +1,6 @@
 import type { Condition } from '@tdnode/contracts';
 import { RangeList, type ClosedRange } from './range-list.ts';
-
-/** The list length from which a lookup is cheaper. */
-const MIN_LIST_LENGTH = 16;
+import { MIN_LIST_LENGTH } from '../tuning/thresholds.ts';
 
 /** The numbers that a column must equal, or must differ from, or the ranges that it must lie in. */
 export interface TestList {
@@ -32,7 +30,7 @@ export class TestLists {
   /** The cost of a condition per row, in tests. A lookup counts as `MIN_LIST_LENGTH`. */
   testsOf(condition: Condition): number {
     if (condition.kind !== 'and' && condition.kind !== 'or') return 1;
-    if (this.#lists.has(condition)) return MIN_LIST_LENGTH;
+    if (this.#lists.has(condition)) return MIN_LIST_LENGTH.value;
     return condition.parts.reduce((sum, part) => sum + this.testsOf(part), 0);
   }
 
@@ -57,7 +55,7 @@ export class TestLists {
       list.ranges.push(range);
     }
     for (const [index, { parts, ranges }] of byColumn) {
-      if (parts.length < MIN_LIST_LENGTH) {
+      if (parts.length < MIN_LIST_LENGTH.value) {
         others.push(...parts);
         continue;
       }

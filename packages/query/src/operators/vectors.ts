@@ -2,15 +2,13 @@
 import { isNullString, isStringType, isUnsignedType, NULL_BIGINT } from '@tdnode/common';
 import type { Batch, SqlType, StrVector, Vector } from '@tdnode/common';
 import { isNull } from '../functions/cells.ts';
+import { MIN_REPEATED_STRINGS } from '../tuning/thresholds.ts';
 
 /** In a selection, stands for a row of NULLs. */
 export const NO_ROW = -1;
 
 /** Row numbers, which may include `NO_ROW`. */
 export type Selection = Int32Array | Uint32Array;
-
-/** From this many equal strings on, one call for all their bytes is cheaper than a loop. */
-const LONG_RUN = 64;
 
 /** The row numbers below `length`. */
 export function ascending(length: number): Uint32Array {
@@ -97,7 +95,7 @@ function takeStrings(vector: StrVector, rows: Selection): StrVector {
 /** Continues the bytes `[start, end)` with copies of them, up to `to`. */
 function repeatBytes(bytes: Uint8Array, start: number, end: number, to: number): void {
   const length = end - start;
-  if (to - start < length * LONG_RUN)
+  if (to - start < length * MIN_REPEATED_STRINGS.value)
     for (let at = end; at < to; at++) bytes[at] = bytes[at - length]!;
   else
     for (let at = end; at < to; at += at - start)
@@ -201,7 +199,7 @@ function firstOther(vector: Vector, row: number, from: number, to: number): numb
     const start = offsets[row]!;
     const length = offsets[row + 1]! - start;
     // Halving steps find the end of a long run.
-    for (let step = to - at; step >= LONG_RUN; step >>= 1)
+    for (let step = to - at; step >= MIN_REPEATED_STRINGS.value; step >>= 1)
       if (at + step <= to && repeatsPrevious(vector, at, at + step)) at += step;
     for (; at < to && length === offsets[at + 1]! - offsets[at]!; at++)
       for (let i = 0, own = offsets[at]!; i < length; i++)

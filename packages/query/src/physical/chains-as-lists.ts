@@ -16,11 +16,8 @@ import {
 import { isPerTable } from '../logical/properties.ts';
 import { equalityKey } from '../scalar/value-list.ts';
 import type { FragmentColumns } from './fragment-columns.ts';
+import { MIN_LISTED_COMPUTED_VALUES, MIN_LISTED_TAG_VALUES } from '../tuning/thresholds.ts';
 
-/** A tag is compared with fewer values than this one by one, which needs no program. */
-export const MIN_LISTED = 64;
-/** The same for a computed value, each test of which is a program. */
-const MIN_LISTED_COMPUTED = 4;
 /** The work of looking at one test. */
 const LINK_UNITS = 40;
 
@@ -40,7 +37,7 @@ export function chainsAsLists(
   columns: FragmentColumns,
 ): Expr[] {
   const operands = written.map((one) => restated(one, columns));
-  if (operands.length < MIN_LISTED_COMPUTED) return operands;
+  if (operands.length < MIN_LISTED_COMPUTED_VALUES.value) return operands;
   const chains = new Map<Expr, Link[]>();
   for (const operand of operands) {
     const link = junction === 'or' ? inclusionOf(operand) : exclusionOf(operand);
@@ -49,7 +46,8 @@ export function chainsAsLists(
   }
   const result = new Set(operands);
   for (const [subject, links] of chains) {
-    const least = subject.kind === 'field' ? MIN_LISTED : MIN_LISTED_COMPUTED;
+    const least =
+      subject.kind === 'field' ? MIN_LISTED_TAG_VALUES.value : MIN_LISTED_COMPUTED_VALUES.value;
     if (links.length < least || !isPerTable(columns, subject)) continue;
     for (const { test } of links) result.delete(test);
     const list = columns.exprs.call('in', [subject, ...links.flatMap(({ items }) => items)]);
@@ -67,14 +65,14 @@ export function chainsAsLists(
 export function casesOfExclusion(condition: Expr, columns: FragmentColumns): Expr[] | undefined {
   if (!isCallOf('not', condition) || isVolatile(condition)) return undefined;
   const excluded = operandsOf('or', argsOf(condition)[0]);
-  if (excluded.length < MIN_LISTED_COMPUTED) return undefined;
+  if (excluded.length < MIN_LISTED_COMPUTED_VALUES.value) return undefined;
   const { exprs, sources } = columns;
   const [best] = conjunctsOf(excluded[0])
     .flatMap((one) => inclusionOf(one)?.subject ?? [])
     .filter((subject) => sources.has(subject) && subject.type !== SqlType.JSON)
     .map((tag) => ({ tag, cases: byValueOf(tag, excluded) }))
     .sort((a, b) => b.cases.length - a.cases.length);
-  if (best === undefined || best.cases.length < MIN_LISTED_COMPUTED) return undefined;
+  if (best === undefined || best.cases.length < MIN_LISTED_COMPUTED_VALUES.value) return undefined;
   const { tag, cases } = best;
   const not = (expr: Expr): Expr => exprs.call('not', [expr]);
   // With a NULL, only the other tests can decide. `= true` keeps this case from being split again.

@@ -4,9 +4,8 @@ import { ANY_VALUE, tagValueHash, valueHashOf, type Condition } from '@tdnode/co
 import { listedValues, onlyTag } from '../operators/listed-values.ts';
 import type { PlanTable } from '../types/metadata.ts';
 import { mapGathers, type PlanTarget, type QueryPlan } from './nodes.ts';
-
-/** The values that are looked up for one plan. So many are in nearly every vgroup anyway. */
-const MAX_VALUES = 2048;
+import { MAX_VGROUP_LOOKUPS } from '../tuning/thresholds.ts';
+import { unlessOff } from '../tuning/rule-switches.ts';
 
 /** Returns a test that is false only for the vgroups that lack this `tagValueHash`. */
 export type TagLookup = (db: string, hash: number) => (vgId: number) => boolean;
@@ -26,7 +25,7 @@ export function chooseVgroups(
   lookUp: TagLookup,
   basis: 'conditions' | 'grants',
 ): QueryPlan {
-  const budget = { values: MAX_VALUES };
+  const budget = { values: MAX_VGROUP_LOOKUPS.value };
   const root = mapGathers(plan.root, (gather) => {
     const { table, targets: all } = gather;
     if (all.length < 2) return gather;
@@ -35,7 +34,7 @@ export function chooseVgroups(
     const targets = matching(all, condition, { table, lookUp, budget });
     return targets.length === all.length ? gather : { ...gather, targets, chosenFrom: all.length };
   });
-  return root === plan.root ? plan : { ...plan, root };
+  return root === plan.root ? plan : (unlessOff('chooseVgroups', { ...plan, root }) ?? plan);
 }
 
 function matching(

@@ -11,9 +11,7 @@ import { offsetsOf } from '../types/time-match.ts';
 import { columnsOf, Layout } from './lowering.ts';
 import type { Lowering } from './lowering.ts';
 import type { HashJoin, MergeJoin, PhysicalNode } from './nodes.ts';
-
-/** Testing each right row against this many left rows is cheaper than sorting the right rows. */
-const FEW_ROWS = 4;
+import { FEW_LEFT_ROWS } from '../tuning/thresholds.ts';
 
 /** The columns of both inputs. */
 class Sides {
@@ -150,7 +148,7 @@ function hashJoinOf(node: JoinNode, fields: readonly Expr[], lowering: Lowering)
 
 /** Whether a range condition should be searched in right rows that are sorted for it. */
 function sortsRightRows({ left, right, limit }: JoinNode, fields: readonly Expr[]): boolean {
-  if (left.kind === 'values' && left.rows.length <= FEW_ROWS) return false;
+  if (left.kind === 'values' && left.rows.length <= FEW_LEFT_ROWS.value) return false;
   // A semi join shows the first match, which a sort could change.
   return limit === undefined || !fieldsOf(right).some((field) => fields.includes(field));
 }

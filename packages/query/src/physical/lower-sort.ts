@@ -5,9 +5,7 @@ import type { SortKey, SortNode } from '../logical/nodes.ts';
 import { Layout, columnsOf, type Lowering, type PushDown } from './lowering.ts';
 import type { PhysicalNode, Sort } from './nodes.ts';
 import { pushScan } from './push-scan.ts';
-
-/** With a greater limit, vnodes would hold many rows and discard few. */
-const MAX_TOP_ROWS = 131_072;
+import { MAX_TOP_ROWS } from '../tuning/thresholds.ts';
 
 export function lowerSort(node: SortNode, wanted: readonly Expr[], lowering: Lowering): Sort {
   return sortOver(node, wanted, lowering, (columns) => lowering.lower(node.input, columns));
@@ -16,7 +14,7 @@ export function lowerSort(node: SortNode, wanted: readonly Expr[], lowering: Low
 export const pushTop: PushDown = (node, wanted, lowering) => {
   if (node.kind !== 'sort' || node.input.kind !== 'scan') return undefined;
   const { input: scan, limit: count = Infinity } = node;
-  if (count > MAX_TOP_ROWS || scan.tagsOnly || (scan.limit ?? scan.tableLimit) !== undefined)
+  if (count > MAX_TOP_ROWS.value || scan.tagsOnly || (scan.limit ?? scan.tableLimit) !== undefined)
     return undefined;
   // The sort is stable, so the order of the scan only breaks its ties.
   const sort = scan.order === undefined ? node : { ...node, keys: [...node.keys, scan.order] };

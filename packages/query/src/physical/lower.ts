@@ -41,17 +41,17 @@ import { pushDistinctOn } from './push-distinct-on.ts';
 import { pushScan } from './push-scan.ts';
 import { pushSeries } from './push-series.ts';
 import { pushTableCount } from './push-table-count.ts';
+import { MAX_NARROW_ROW_BYTES } from '../tuning/thresholds.ts';
+import { named, unlessOff } from '../tuning/rule-switches.ts';
 
-const MAX_JOINED_ROW_BYTES = 1024;
-
-const PUSH_DOWNS: readonly PushDown[] = [
+const PUSH_DOWNS = named<PushDown>({
   lowerPivot,
   pushAggregate,
   pushTableCount,
   pushSeries,
   pushTop,
   pushDistinctOn,
-];
+});
 
 /** The physical planning of one statement. */
 export function loweringOf(environment: PlanEnvironment, exprs: Exprs): Lowering {
@@ -64,8 +64,8 @@ export function loweringOf(environment: PlanEnvironment, exprs: Exprs): Lowering
 }
 
 function lower(node: LogicalNode, wanted: readonly Expr[], lowering: Lowering): PhysicalNode {
-  for (const push of PUSH_DOWNS) {
-    const pushed = push(node, wanted, lowering);
+  for (const { name, rule } of PUSH_DOWNS) {
+    const pushed = unlessOff(name, rule(node, wanted, lowering));
     if (pushed !== undefined && runsInVnodes(pushed, lowering)) return pushed;
   }
   const { exprs } = lowering;
@@ -270,7 +270,8 @@ function lowerSet(node: SetNode, wanted: readonly Expr[], lowering: Lowering): P
     const inputs = node.inputs.map((_, i) => lowerSetInput(node, i, values, lowering));
     const columns = columnsOf(values);
     // A `values` list of narrow rows is one batch, not one for each row.
-    const isNarrow = columns.reduce((sum, { bytes }) => sum + bytes, 0) <= MAX_JOINED_ROW_BYTES;
+    const isNarrow =
+      columns.reduce((sum, { bytes }) => sum + bytes, 0) <= MAX_NARROW_ROW_BYTES.value;
     if (operator === 'union' && isNarrow && inputs.every((input) => input.kind === 'values'))
       return { kind: 'values', rows: inputs.flatMap(({ rows }) => rows), columns };
     return { kind: 'set', operator, all, inputs, columns };

@@ -18,8 +18,9 @@ import { isPerTable } from '../logical/properties.ts';
 import { rangeOf } from '../logical/ranges.ts';
 import { risingBucketsOf } from '../logical/time-buckets.ts';
 import { splitByTime } from '../logical/time-range.ts';
-import { MIN_LISTED, casesOfExclusion, chainsAsLists } from './chains-as-lists.ts';
+import { casesOfExclusion, chainsAsLists } from './chains-as-lists.ts';
 import type { FragmentColumns } from './fragment-columns.ts';
+import { MIN_LISTED_TAG_VALUES } from '../tuning/thresholds.ts';
 
 export interface ScanFilter extends TimeRange {
   readonly condition: Condition | undefined;
@@ -174,7 +175,11 @@ function testOf(call: Call, columns: FragmentColumns): Condition | undefined {
     return tested({ kind: 'range', low: range.low, high: range.high, negated: range.negated });
   if (negatedNull !== undefined || call.name === 'is null')
     return tested({ kind: 'null', negated: negatedNull !== undefined });
-  if (call.name === 'in' && source.kind === 'tag' && call.args.length <= MIN_LISTED)
+  if (
+    call.name === 'in' &&
+    source.kind === 'tag' &&
+    call.args.length <= MIN_LISTED_TAG_VALUES.value
+  )
     return {
       kind: 'or',
       parts: call.args

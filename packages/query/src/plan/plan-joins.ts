@@ -10,7 +10,7 @@ import { joinPeriodsOf } from '../logical/join-periods.ts';
 import { aggregated, inputsOf, limited, mapInputs, nodesOf } from '../logical/nodes.ts';
 import type { JoinNode, LogicalNode, ScanNode, ValuesNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
-import { SMALL_SHARE, countable, expectedRows } from '../logical/sizes.ts';
+import { countable, expectedRows } from '../logical/sizes.ts';
 import type { QueryPlan } from '../physical/nodes.ts';
 import { aggregateBelowJoin } from '../rules/aggregate-below-join.ts';
 import { nearTimes, overlapping, withKeys } from '../rules/filter-by-keys.ts';
@@ -20,15 +20,13 @@ import { FILTER_RULES, rewriter } from '../rules/rewriter.ts';
 import { BIGINT } from '../scalar/value-types.ts';
 import type { PlanSteps, ResultRows } from './plan-steps.ts';
 import { keepsRightRows } from '../types/metadata.ts';
-
-/** Any plan is fast enough for fewer rows, so such joins stay as they are written. */
-const LARGE_ROWS = 32_768;
-/** A query with little memory has fewer rows to spare: one for this many bytes. */
-const BUDGET_PER_ROW = 32_768;
-/** The most values of an input that is read during planning. */
-const MAX_KNOWN_VALUES = 131_072;
-/** A plan with more scans is not worth a request for each. */
-const MAX_COUNTED_SCANS = 64;
+import {
+  BUDGET_PER_JOIN_ROW,
+  LARGE_JOIN_ROWS,
+  MAX_COUNTED_SCANS,
+  MAX_KNOWN_VALUES,
+  SMALL_INPUT_SHARE,
+} from '../tuning/thresholds.ts';
 
 /** Plans these values of each row of a node, with its joins as they are. */
 type PlanOf = (node: LogicalNode, values: readonly Expr[]) => QueryPlan;
@@ -45,9 +43,9 @@ export function* planJoins(
   const pushFilters = rewriter(exprs, FILTER_RULES);
   const node = pushFilters(root);
   const scans = nodesOf(node).filter((one) => one.kind === 'scan');
-  if (scans.length > MAX_COUNTED_SCANS) return node;
+  if (scans.length > MAX_COUNTED_SCANS.value) return node;
   const sizes = yield* countRows(scans, exprs, planOf);
-  const largeRows = Math.min(LARGE_ROWS, memoryBudgetBytes / BUDGET_PER_ROW);
+  const largeRows = Math.min(LARGE_JOIN_ROWS.value, memoryBudgetBytes / BUDGET_PER_JOIN_ROW.value);
   if (sizes === undefined) return node;
   if (![...sizes.values()].some((rows) => rows >= largeRows) && !readsRollups(node)) return node;
   return yield* new JoinPlanner(sizes, { largeRows, exprs, planOf, pushFilters }).plan(
@@ -155,14 +153,14 @@ class JoinPlanner {
 
   *#arrangeJoin(join: JoinNode): PlanSteps<LogicalNode> {
     const [left, right] = [this.#rowsOf(join.left), this.#rowsOf(join.right)];
-    if (left >= this.#tools.largeRows && right <= left * SMALL_SHARE)
+    if (left >= this.#tools.largeRows && right <= left * SMALL_INPUT_SHARE.value)
       return yield* this.#withSmallRight(join);
     if (right < this.#tools.largeRows || left > right / 2) return join;
     const { type, near, limit, rowNumber, mark } = join;
     // The mark of `in` also depends on rows whose keys match nothing.
     const canFilter =
       type !== 'full' &&
-      left <= right * SMALL_SHARE &&
+      left <= right * SMALL_INPUT_SHARE.value &&
       (mark?.test === undefined || join.condition !== undefined);
     const known = canFilter ? yield* this.#filteredBy(join, 'left') : join;
     if ((type === 'left' || type === 'full') && (near ?? limit ?? rowNumber) === undefined)
@@ -217,7 +215,7 @@ class JoinPlanner {
 
   /** Undefined if the input has too many rows, or values that must be computed only for rows that match. */
   *#rows(input: LogicalNode, values: readonly Expr[]): PlanSteps<ResultRows | undefined> {
-    const limit = Math.floor(MAX_KNOWN_VALUES / values.length);
+    const limit = Math.floor(MAX_KNOWN_VALUES.value / values.length);
     const mayFail = input.kind === 'project' && input.outputs.some(({ expr }) => canFail(expr));
     if (mayFail || this.#rowsOf(input) > limit) return undefined;
     const plan = this.#tools.planOf(limited(input, [], { limit: limit + 1, offset: 0 }), values);

@@ -12,10 +12,10 @@ import { timeTicks } from '../bind/time-value.ts';
 import type { Expr } from '../logical/expr.ts';
 import type { ScanNode } from '../logical/nodes.ts';
 import { comparisonRange, storedOf } from '../logical/ranges.ts';
-import { MIN_LISTED } from '../physical/chains-as-lists.ts';
 import { allOf, filterOf, type ScanFilter } from '../physical/scan-filter.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
+import { MIN_LISTED_TAG_VALUES } from '../tuning/thresholds.ts';
 
 /** A column, a tag, or without `operand` the time. */
 interface Subject {
@@ -113,7 +113,7 @@ export class PreparedFilter {
 
   #addList({ operand, items }: InList, parts: Condition[]): boolean {
     const isTag = this.#subjectOf(operand)?.operand?.source === 'tag';
-    if (!isTag || items.length === 0 || items.length >= MIN_LISTED) return false;
+    if (!isTag || items.length === 0 || items.length >= MIN_LISTED_TAG_VALUES.value) return false;
     const alternatives: Condition[] = [];
     parts.push({ kind: 'or', parts: alternatives });
     return items.every((item) => this.#compare(operand, '=', item, alternatives));

@@ -17,9 +17,7 @@ import { fieldsOfRow } from '../bind/syntax.ts';
 import { newField } from '../logical/expr.ts';
 import { aggregated, filtered, sorted } from '../logical/nodes.ts';
 import type { PlanOf, PlanSteps } from './plan-steps.ts';
-
-/** A subquery of `in` with more rows stays a join. */
-const MAX_LISTED = 1024;
+import { MAX_SUBQUERY_ROWS } from '../tuning/thresholds.ts';
 
 interface Found {
   readonly expression: Subquery | InSubquery;
@@ -43,7 +41,7 @@ export function* runSubqueries(
     const query = boundAlone(expression, context);
     if (query === undefined || (expression.kind === 'subquery' && literalOf(query))) continue;
     const value = expression.kind === 'exists' ? context.exprs.boolean(true) : onlyColumn(query);
-    const most = expression.kind === 'inSubquery' ? MAX_LISTED : 1;
+    const most = expression.kind === 'inSubquery' ? MAX_SUBQUERY_ROWS.value : 1;
     const node = firstRows(decidingRows(expression, query, context.exprs), most + 1);
     const [rows] = (yield [yield* planOf(node, [value])]) ?? [];
     // A scalar subquery with several rows fails only if a row reaches it.

@@ -16,12 +16,12 @@ import { joinKeysOf } from '../logical/join-keys.ts';
 import { aggregated, mapInputs } from '../logical/nodes.ts';
 import type { AggregateNode, LogicalNode, ScanNode } from '../logical/nodes.ts';
 import { fieldOfScan, fieldsOf, isPerTable } from '../logical/properties.ts';
-import { SMALL_SHARE } from '../logical/sizes.ts';
 import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import { TIMESTAMP } from '../scalar/value-types.ts';
 import { keepsRightRows } from '../types/metadata.ts';
 import { canInline } from './lift-projection.ts';
 import { CallSplitter } from './split-calls.ts';
+import { SMALL_INPUT_SHARE } from '../tuning/thresholds.ts';
 
 /** The rewritten plan, and the node in it that has replaced the table. */
 export interface EagerAggregate {
@@ -170,7 +170,7 @@ function largestMember(
     // A join that limits or only tests its matches would take a whole group for one row.
     if (side === 'right' && !pairsAll) return undefined;
     if (mark?.test !== undefined) conditions.push(mark.test);
-    if (Math.min(left, right) <= Math.max(left, right) * SMALL_SHARE)
+    if (Math.min(left, right) <= Math.max(left, right) * SMALL_INPUT_SHARE.value)
       lookedUp.push(...joinKeysOf(node).keys.map((key) => key[side]));
     isOptional ||= side === 'left' ? keepsRightRows(type) : type === 'left' || type === 'full';
     isJoined = true;

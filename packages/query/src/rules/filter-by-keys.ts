@@ -8,9 +8,7 @@ import { storedOf, withinRange } from '../logical/ranges.ts';
 import { disjointRanges } from '../operators/range-list.ts';
 import { rightRowsNear } from './bound-time-join.ts';
 import { canInline } from './lift-projection.ts';
-
-/** More keys or periods than this filter only by their range. */
-const MAX_LISTED = 1024;
+import { MAX_FILTER_KEYS } from '../tuning/thresholds.ts';
 
 /** A key of the other input, and the values that the known rows have for it. */
 export interface KnownKey {
@@ -24,7 +22,8 @@ export function withKeys(input: LogicalNode, keys: readonly KnownKey[], exprs: E
   const conditions = keys.flatMap(({ key, known, values }): Expr[] => {
     const distinct = new Set<Expr>();
     for (const value of values)
-      if (value !== null && distinct.size <= MAX_LISTED) distinct.add(exprs.constant(value, known));
+      if (value !== null && distinct.size <= MAX_FILTER_KEYS.value)
+        distinct.add(exprs.constant(value, known));
     if (distinct.size === 0) return [exprs.boolean(false)];
     if (!haveSameKeys(key, known)) return [];
     const ends = endsOf(values);
@@ -35,7 +34,7 @@ export function withKeys(input: LogicalNode, keys: readonly KnownKey[], exprs: E
       ends !== undefined &&
       Number(ends[1]) - Number(ends[0]) === distinct.size - 1 &&
       !isFloatType(known.type);
-    return distinct.size > MAX_LISTED || isGapless
+    return distinct.size > MAX_FILTER_KEYS.value || isGapless
       ? range
       : [...range, exprs.call('in', [key, ...distinct])];
   });
@@ -85,7 +84,7 @@ function withinPeriods(time: Expr, known: Period<readonly TagValue[]>, exprs: Ex
       high: Number(known.end[i] ?? NaN),
     })),
   );
-  if (ranges.length < 2 || ranges.length > MAX_LISTED) return [];
+  if (ranges.length < 2 || ranges.length > MAX_FILTER_KEYS.value) return [];
   const gaps = ranges.slice(1).reduce((sum, { low }, i) => sum + low - ranges[i]!.high, 0);
   // The outer ends do not count, since they may be open.
   if (gaps < (ranges.at(-1)!.low - ranges[0]!.high) / 2) return [];

@@ -30,13 +30,11 @@ import { isPerTable } from '../logical/properties.ts';
 import { holdsValues } from '../logical/series.ts';
 import { isIntervalWindow } from '../operators/window.ts';
 import { BIGINT, NULL } from '../scalar/value-types.ts';
-
-/** From this many values on, a group for each costs less than the filters, even if it has one row. */
-const MANY_VALUES = 8;
-/** The same if keys come from the rows, which makes each group cost more. */
-const MANY_VALUES_BY_ROWS = 16;
-/** The most sets of values that have different calls. Each is a scan. */
-const MAX_SETS = 8;
+import {
+  MANY_PIVOT_VALUES,
+  MANY_PIVOT_VALUES_BY_ROWS,
+  MAX_PIVOT_SCANS,
+} from '../tuning/thresholds.ts';
 
 /** The aggregates that replace one. All have its keys and its window. */
 export interface GroupsByValue {
@@ -75,7 +73,8 @@ export function filtersIntoGroups(node: AggregateNode, exprs: Exprs): GroupsByVa
   const { sets, rest, cells } = splitByValue(node.calls, subject, exprs);
   const listed = sets.flatMap(({ values }) => values);
   const isByTable = scan !== undefined && node.keys.every(({ expr }) => isPerTable(scan, expr));
-  const hasManyValues = listed.length >= (isByTable ? MANY_VALUES : MANY_VALUES_BY_ROWS);
+  const hasManyValues =
+    listed.length >= (isByTable ? MANY_PIVOT_VALUES.value : MANY_PIVOT_VALUES_BY_ROWS.value);
   const label = newField(subject.name, subject);
   if (scan === undefined) {
     // Such an input can be read only once, and has no statistics to gain.
@@ -84,7 +83,7 @@ export function filtersIntoGroups(node: AggregateNode, exprs: Exprs): GroupsByVa
     if ((node.lookBack ?? node.windowLimit) !== undefined) return undefined;
     return { label, cells, parts: [partOfRows(node, sets[0]!, subject, label, exprs)] };
   }
-  if (scan.table.kind !== 'stable' || sets.length > MAX_SETS) return undefined;
+  if (scan.table.kind !== 'stable' || sets.length > MAX_PIVOT_SCANS.value) return undefined;
 
   const partOf = (changes: Partial<AggregateNode>, tables: Expr | undefined): Part => {
     const filter = exprs.and([...conjunctsOf(scan.filter), ...conjunctsOf(tables)]);

@@ -6,9 +6,7 @@ import { isVolatile } from '../logical/expr.ts';
 import type { ProjectNode } from '../logical/nodes.ts';
 import { mapExpressions } from '../logical/map-expressions.ts';
 import type { Rule } from './rule.ts';
-
-/** Expressions are walked recursively, so inlining stops before they get this deep. */
-const MAX_HEIGHT = 256;
+import { MAX_INLINED_HEIGHT } from '../tuning/thresholds.ts';
 
 export const liftProjection: Rule = (node, exprs) => {
   if (!('input' in node) || node.input.kind !== 'project') return undefined;
@@ -27,6 +25,7 @@ export const liftProjection: Rule = (node, exprs) => {
 /** Whether the projection's expressions may be copied to where its fields are used. */
 export function canInline({ outputs }: ProjectNode): boolean {
   return outputs.every(
-    ({ expr }) => expr.kind !== 'call' || (!isVolatile(expr) && expr.height <= MAX_HEIGHT),
+    ({ expr }) =>
+      expr.kind !== 'call' || (!isVolatile(expr) && expr.height <= MAX_INLINED_HEIGHT.value),
   );
 }

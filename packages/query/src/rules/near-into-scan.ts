@@ -1,6 +1,6 @@
 /** Where the left rows of an asof or window join are known, the scan on its right gets their keys and times. */
 import type { TagValue } from '@tdnode/common';
-import { MAX_SMALL_BYTES, type NearRows } from '@tdnode/contracts';
+import type { NearRows } from '@tdnode/contracts';
 import type { Expr, Exprs } from '../logical/expr.ts';
 import { haveSameKeys, joinKeysOf } from '../logical/join-keys.ts';
 import type { JoinNode, LogicalNode, ScanNode, Source } from '../logical/nodes.ts';
@@ -11,9 +11,7 @@ import { offsetsOf } from '../types/time-match.ts';
 import { rangeNear } from './bound-time-join.ts';
 import type { KnownKey } from './filter-by-keys.ts';
 import { canInline } from './lift-projection.ts';
-
-/** A fragment must fit in a small message, beside its filter. */
-const MAX_NEAR_BYTES = MAX_SMALL_BYTES / 2;
+import { MAX_NEAR_BYTES } from '../tuning/thresholds.ts';
 
 /** A key that is the same for all rows of a table, and its value in each left row. */
 interface TagKey {
@@ -59,7 +57,8 @@ export function nearIntoScan(
     );
     return { key, from: ranges.map((range) => range.from), to: ranges.map((range) => range.to) };
   });
-  if (groups.reduce((sum, group) => sum + bytesOf(group), 0) > MAX_NEAR_BYTES) return join.right;
+  if (groups.reduce((sum, group) => sum + bytesOf(group), 0) > MAX_NEAR_BYTES.value)
+    return join.right;
   const near: NearRows = { keys: tagKeys.map(({ key }) => key), groups, nearest };
   return withScan(join.right, { ...scan, near });
 }

@@ -19,12 +19,13 @@ import type { Rule } from './rule.ts';
 import { sortIntoAggregate } from './sort-into-aggregate.ts';
 import { sortIntoJoin } from './sort-into-join.ts';
 import { sortIntoScan } from './sort-into-scan.ts';
+import { named, unlessOff, type NamedRule } from '../tuning/rule-switches.ts';
 
 /** Rules by the kind of node that they match, in the order in which they are tried. */
-type Rules = { readonly [Kind in LogicalNode['kind']]?: readonly Rule[] };
+type Rules = { readonly [Kind in LogicalNode['kind']]?: readonly NamedRule<Rule>[] };
 
 const RULES: Rules = {
-  filter: [
+  filter: named({
     liftProjection,
     differencesInTicks,
     filterIntoScan,
@@ -33,12 +34,12 @@ const RULES: Rules = {
     filterIntoJoin,
     pushFilter,
     boundWindows,
-  ],
-  project: [liftProjection, differencesInTicks],
-  aggregate: [liftProjection, differencesInTicks],
-  window: [liftProjection, differencesInTicks, dropNullKeys],
-  join: [pushJoinCondition, chooseMergeJoin],
-  sort: [
+  }),
+  project: named({ liftProjection, differencesInTicks }),
+  aggregate: named({ liftProjection, differencesInTicks }),
+  window: named({ liftProjection, differencesInTicks, dropNullKeys }),
+  join: named({ pushJoinCondition, chooseMergeJoin }),
+  sort: named({
     liftProjection,
     differencesInTicks,
     dropNullKeys,
@@ -46,15 +47,15 @@ const RULES: Rules = {
     sortIntoScan,
     sortIntoAggregate,
     sortIntoJoin,
-  ],
-  limit: [liftProjection, limitIntoInput],
+  }),
+  limit: named({ liftProjection, limitIntoInput }),
 };
 
 /** The rules that do not rely on the order of a join's rows, so that its inputs can still be exchanged. */
 export const FILTER_RULES: Rules = {
   ...RULES,
-  join: RULES.join!.filter((rule) => rule !== chooseMergeJoin),
-  sort: [liftProjection, dropNullKeys],
+  join: named({ pushJoinCondition }),
+  sort: named({ liftProjection, dropNullKeys }),
 };
 
 /**
@@ -67,8 +68,8 @@ export function rewriter(exprs: Exprs, rules: Rules): (node: LogicalNode) => Log
     const known = done.get(original);
     if (known !== undefined) return known;
     let node = mapInputs(original, rewrite);
-    for (const rule of rules[node.kind] ?? []) {
-      const changed = rule(node, exprs);
+    for (const { name, rule } of rules[node.kind] ?? []) {
+      const changed = unlessOff(name, rule(node, exprs));
       if (changed === undefined) continue;
       node = rewrite(changed);
       break;
@@ -82,6 +83,8 @@ export function rewriter(exprs: Exprs, rules: Rules): (node: LogicalNode) => Log
 /** The same with all rules. Buckets become windows last, and the others then go over what that has changed. */
 export function fullRewriter(exprs: Exprs, history: History): (node: LogicalNode) => LogicalNode {
   const rewrite = rewriter(exprs, RULES);
-  const withWindows = rewriter(exprs, { aggregate: [bucketsIntoWindows(history)] });
+  const withWindows = rewriter(exprs, {
+    aggregate: [{ name: 'bucketsIntoWindows', rule: bucketsIntoWindows(history) }],
+  });
   return (node) => rewrite(withWindows(rewrite(node)));
 }

@@ -3,9 +3,7 @@ import type { Batch, SqlType } from '@tdnode/common';
 import { ColumnBuilder } from '../column-builder.ts';
 import { Heap } from '../operators/heap.ts';
 import type { RowOrder } from './row-order.ts';
-
-/** Runs up to this length are cheaper to copy row by row. */
-const SHORT_RUN = 8;
+import { SHORT_RUN_ROWS } from '../tuning/thresholds.ts';
 
 /** The output options of `mergeInOrder`. */
 export interface MergedRows {
@@ -57,7 +55,7 @@ function append(builders: readonly ColumnBuilder[], batch: Batch, from: number, 
   for (let i = 0; i < builders.length; i++) {
     const builder = builders[i]!;
     const vector = batch.columns[i]!;
-    if (to - from > SHORT_RUN) builder.appendRange(vector, from, to);
+    if (to - from > SHORT_RUN_ROWS.value) builder.appendRange(vector, from, to);
     else for (let row = from; row < to; row++) builder.appendRow(vector, row);
   }
 }

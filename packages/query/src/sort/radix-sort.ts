@@ -4,8 +4,6 @@ import type { SortColumn } from '../physical/nodes.ts';
 
 /** The most rows that are sorted at once. */
 export const MAX_RADIX_ROWS = 32_768;
-/** Comparing fewer rows costs less than counting their bytes. */
-export const MIN_RADIX_ROWS = 64;
 
 const SIGN_BIT = 1 << 31;
 

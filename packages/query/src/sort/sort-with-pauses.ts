@@ -1,8 +1,6 @@
-import { MAX_RADIX_ROWS, MIN_RADIX_ROWS, radixSort, type NumberKey } from './radix-sort.ts';
+import { MAX_RADIX_ROWS, radixSort, type NumberKey } from './radix-sort.ts';
 import type { Comparison } from './row-order.ts';
-
-/** Indexes sorted or merged between two pauses. */
-const STEP_SIZE = 8192;
+import { MIN_RADIX_ROWS, SORT_STEP_ROWS } from '../tuning/thresholds.ts';
 
 /** An order of rows. `compare` breaks ties by the row numbers, and `numbers` are its keys if all are doubles. */
 export interface Ordering {
@@ -21,10 +19,12 @@ export async function sortWithPauses(
 ): Promise<void> {
   const { length } = rows;
   const runRows =
-    numbers === undefined ? STEP_SIZE : Math.ceil(MAX_RADIX_ROWS / Math.max(1, numbers.length));
+    numbers === undefined
+      ? SORT_STEP_ROWS.value
+      : Math.ceil(MAX_RADIX_ROWS / Math.max(1, numbers.length));
   for (let from = 0; from < length; from += runRows) {
     const run = rows.subarray(from, from + runRows);
-    if (numbers === undefined || run.length < MIN_RADIX_ROWS) run.sort(compare);
+    if (numbers === undefined || run.length < MIN_RADIX_ROWS.value) run.sort(compare);
     else radixSort(run, numbers);
     if (from + runRows < length) await pause();
   }
@@ -38,7 +38,7 @@ export async function sortWithPauses(
         { from, middle: from + width, end: from + 2 * width },
         compare,
       );
-      while (merge.advance(other, STEP_SIZE)) await pause();
+      while (merge.advance(other, SORT_STEP_ROWS.value)) await pause();
     }
     [order, other] = [other, order];
   }

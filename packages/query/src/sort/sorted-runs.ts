@@ -3,12 +3,7 @@ import type { Batch, ScratchFile } from '@tdnode/common';
 import { mergeInOrder } from './merge-in-order.ts';
 import type { SortBuffer, RowShape } from './sort-buffer.ts';
 import { RowOrder } from './row-order.ts';
-
-/** The fan-in of a merge. */
-const MAX_FAN_IN = 48;
-
-/** The approximate size of a batch on disk; smaller if memory is scarce. */
-const MAX_SPILL_BATCH_BYTES = 64 * 1024;
+import { MAX_FAN_IN, MAX_SPILL_BATCH_BYTES } from '../tuning/thresholds.ts';
 
 /** The location of a batch in the file. */
 interface BatchLocation {
@@ -51,13 +46,16 @@ export class SortedRuns {
 
   /** The memory that the merge needs: one batch per run. */
   get mergeBytes(): number {
-    return Math.min(MAX_FAN_IN, this.#runs.length) * this.#longest;
+    return Math.min(MAX_FAN_IN.value, this.#runs.length) * this.#longest;
   }
 
   /** Writes the buffer's first `maxRows` sorted rows to disk as a new run, and clears it. */
   async add(buffer: SortBuffer, maxRows: number): Promise<void> {
     if (buffer.rows === 0) return;
-    const batchBytes = Math.min(MAX_SPILL_BATCH_BYTES, this.#host.memoryBytes / MAX_FAN_IN);
+    const batchBytes = Math.min(
+      MAX_SPILL_BATCH_BYTES.value,
+      this.#host.memoryBytes / MAX_FAN_IN.value,
+    );
     const size = Math.min(MAX_BATCH_ROWS, Math.ceil((batchBytes * buffer.rows) / buffer.bytes));
     this.#size = Math.max(this.#size, size);
     this.#file ??= this.#host.newFile();
@@ -67,7 +65,7 @@ export class SortedRuns {
 
   /** All rows in order, in batches of `size`. Ties go to the earlier run. */
   async *merged(size: number): AsyncGenerator<Batch> {
-    while (this.#runs.length > MAX_FAN_IN) await this.#mergePass();
+    while (this.#runs.length > MAX_FAN_IN.value) await this.#mergePass();
     yield* this.#merge(this.#runs, size);
   }
 
@@ -83,8 +81,8 @@ export class SortedRuns {
     const file = this.#host.newFile();
     const joined: BatchLocation[][] = [];
     try {
-      for (let from = 0; from < this.#runs.length; from += MAX_FAN_IN) {
-        const part = this.#runs.slice(from, from + MAX_FAN_IN);
+      for (let from = 0; from < this.#runs.length; from += MAX_FAN_IN.value) {
+        const part = this.#runs.slice(from, from + MAX_FAN_IN.value);
         joined.push(await this.#write(this.#merge(part, this.#size), file));
       }
     } catch (error) {

@@ -4,9 +4,7 @@ import type { BlockRows } from '../operators/project.ts';
 import type { SortColumn } from '../physical/nodes.ts';
 import { compareByKey, compareKeys, comparisonOf, inTurn } from './row-order.ts';
 import { selectFirst } from './select-first.ts';
-
-/** Rows buffered beyond twice the count before the excess is discarded. */
-const SPARE_ROWS = 16;
+import { SPARE_TOP_ROWS } from '../tuning/thresholds.ts';
 
 /** The key columns of some rows. A column without a vector has one value in all rows. */
 export interface KeySource {
@@ -42,7 +40,7 @@ export class TopFilter {
 
   /** With this many rows, the caller should keep only the first `count` and call `tighten`. */
   get maxRows(): number {
-    return this.#threshold === undefined ? this.count : 2 * this.count + SPARE_ROWS;
+    return this.#threshold === undefined ? this.count : 2 * this.count + SPARE_TOP_ROWS.value;
   }
 
   /** Makes the only row of the batch the threshold. */
@@ -70,7 +68,7 @@ export class TopFilter {
   /** The rows that pass, ascending; valid until the next call. A key is read only to break ties. */
   select(rows: BlockRows, source: KeySource): Uint32Array {
     const passed = this.#beforeThreshold(rows, source);
-    if (passed.length <= 2 * this.count + SPARE_ROWS) return passed.sort();
+    if (passed.length <= 2 * this.count + SPARE_TOP_ROWS.value) return passed.sort();
     const comparisons = this.#keys.flatMap((key) => {
       const vector = source.vectorOf(key.column);
       return vector === undefined ? [] : [comparisonOf(key, vector)];

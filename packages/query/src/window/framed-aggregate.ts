@@ -22,12 +22,10 @@ import { mergedFrames } from './merged-frames.ts';
 import { copiesOf, rankedFrames } from './ranked-frames.ts';
 import { loops } from '../scalar/arithmetic.ts';
 import { countValues } from '../functions/ranges.ts';
+import { FRAMES_PER_STEP, MIN_TREE_OVERLAP } from '../tuning/thresholds.ts';
 
 /** Rows aggregated between two yield points, and the most frames that have a state at once. */
 const ROWS_PER_STEP = 65_536;
-const FRAMES_PER_STEP = 1024;
-/** A tree is cheaper if the distinct frames cover each row more often than this. */
-const TREE_FROM_OVERLAP = 64;
 /** A tree holds up to two and a half states per row. */
 const TREE_BYTES_PER_COLUMN = 20;
 
@@ -164,7 +162,7 @@ function* byAggregator(
 ): Generator<number, Vector> {
   const definition = findFunction(call.name)!;
   const rows = from.length;
-  const areLong = coveredRows({ from, to }) > TREE_FROM_OVERLAP * rows;
+  const areLong = coveredRows({ from, to }) > MIN_TREE_OVERLAP.value * rows;
   if (areLong && definition.ranked !== undefined)
     return yield* rankedFrames(call, input, { from, to });
   // The position of a row stands for its time.
@@ -182,10 +180,14 @@ function* byAggregator(
   const results: Batch[] = [];
   for (let row = 0, known = 0, resultBytes = 0; row < rows;) {
     const [partial, merged] = [definition.create(call), definition.create(call)];
-    partial.grow(FRAMES_PER_STEP);
-    merged.grow(FRAMES_PER_STEP);
+    partial.grow(FRAMES_PER_STEP.value);
+    merged.grow(FRAMES_PER_STEP.value);
     let slots = 0;
-    for (let work = 0; row < rows && slots < FRAMES_PER_STEP && work < ROWS_PER_STEP; slots++) {
+    for (
+      let work = 0;
+      row < rows && slots < FRAMES_PER_STEP.value && work < ROWS_PER_STEP;
+      slots++
+    ) {
       [range.from, range.to] = [from[row]!, to[row]!];
       if (range.to > range.from) partial.add(slots, input, range, 0);
       work += to[row]! - from[row]!;

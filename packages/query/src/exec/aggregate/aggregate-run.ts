@@ -25,6 +25,12 @@ import { rowWindows, type RowWindows } from './row-windows.ts';
 import { BLOCK_UNITS } from '../host/slice.ts';
 import { Stretches } from './stretches.ts';
 import { WindowBound } from './window-bound.ts';
+import {
+  MAX_HELD_BYTES,
+  MAX_OWN_SLOTS,
+  MIN_SUMMED_ROWS,
+  SLOTS_PER_CHECK,
+} from '../../tuning/thresholds.ts';
 
 const NO_WINDOW = 0;
 
@@ -33,19 +39,6 @@ const STATE_BYTES = 24;
 
 /** The cost of looking up a row's group or creating a slot, in slice units. */
 const LOOK_UP_UNITS = 40;
-
-/** The average stretch length from which it pays to let the block compute the sums. */
-const MIN_SUMMED_ROWS = 16;
-
-/**
- * Slots buffered before their states are sent, if later rows rarely hit existing slots, or if slots
- * hold lists of values.
- */
-const OWN_SLOTS = 32_768;
-/** Otherwise memory is the limit, and is checked each time this many slots have been added. */
-const SLOTS_PER_CHECK = 256;
-/** Bytes of retained values buffered before they are sent. */
-const HELD_BYTES = 4 * 1024 * 1024;
 
 /**
  * The state of one running aggregate fragment.
@@ -152,10 +145,10 @@ export class AggregateRun implements SlotStates {
    */
   get isFull(): boolean {
     const { slots } = this.groups;
-    const isHeavy = this.#heldBytes >= Math.min(HELD_BYTES, this.#pieceBytes / 4);
-    if ((slots < SLOTS_PER_CHECK && !isHeavy) || !this.#canSplit) return false;
-    if (isHeavy || (slots >= OWN_SLOTS && this.#hasOwnSlots)) return true;
-    if (slots >= this.#checkedSlots + SLOTS_PER_CHECK) {
+    const isHeavy = this.#heldBytes >= Math.min(MAX_HELD_BYTES.value, this.#pieceBytes / 4);
+    if ((slots < SLOTS_PER_CHECK.value && !isHeavy) || !this.#canSplit) return false;
+    if (isHeavy || (slots >= MAX_OWN_SLOTS.value && this.#hasOwnSlots)) return true;
+    if (slots >= this.#checkedSlots + SLOTS_PER_CHECK.value) {
       this.#checkedSlots = slots;
       const bytes = this.groups.bytesToGrow(this.calls.length * STATE_BYTES) + this.#heldBytes;
       this.#isOutOfMemory = bytes > this.#pieceBytes || !this.claim.trySet(bytes);
@@ -411,7 +404,7 @@ export class AggregateRun implements SlotStates {
     const aggregator = this.aggregators[i]!;
     const { input } = this.calls[i]!;
     if (aggregator.addSum === undefined || block.sums === undefined || input < 0) return false;
-    if (bounds[count]! - bounds[0]! < MIN_SUMMED_ROWS * count) return false;
+    if (bounds[count]! - bounds[0]! < MIN_SUMMED_ROWS.value * count) return false;
     if (this.#sums.length < count) this.#sums = newDoubles(slots.length);
     if (!block.sums(input, bounds, count, this.#sums)) return false;
     for (let k = 0; k < count; k++)

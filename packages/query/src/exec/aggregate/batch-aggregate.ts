@@ -17,7 +17,8 @@ import { inputOf, type AggregateRun } from './aggregate-run.ts';
 import { BlockRange } from '../scan/block-range.ts';
 import { BLOCK_UNITS } from '../host/slice.ts';
 import { Stretches } from './stretches.ts';
-import { STEP_TABLES, keyVectors } from '../scan/table-sets.ts';
+import { keyVectors } from '../scan/table-sets.ts';
+import { STEP_TABLES } from '../../tuning/thresholds.ts';
 
 /** The cost of finding a run's slot, and of reading a block, in slice units. */
 const RUN_UNITS = 16;
@@ -236,11 +237,11 @@ export class BatchAggregate {
   #lookUpGroup(run: AggregateRun, table: number): number {
     // Tables mostly come in order. For one that does not, the keys of its neighbours would be wasted.
     if (table < this.#keysFrom) return run.groupOf(this.#sets.tableAt(this.#tids[table]!));
-    if (table >= this.#keysFrom + STEP_TABLES) {
+    if (table >= this.#keysFrom + STEP_TABLES.value) {
       this.#keysFrom = table;
       this.#keys = keyVectors(
         run.fragment.groupBy,
-        this.#tids.subarray(table, table + STEP_TABLES),
+        this.#tids.subarray(table, table + STEP_TABLES.value),
         this.#sets,
       );
     }

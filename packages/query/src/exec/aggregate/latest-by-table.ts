@@ -9,9 +9,10 @@ import { findFunction } from '../../functions/table.ts';
 import { sliceBatch, takeBatch, takeRows } from '../../operators/vectors.ts';
 import type { KeyOrder, LatestSpec } from '../../scan.ts';
 import { BLOCK_UNITS } from '../host/slice.ts';
-import { STEP_TABLES, keyVectors } from '../scan/table-sets.ts';
+import { keyVectors } from '../scan/table-sets.ts';
 import { readLatest } from './latest-rows.ts';
 import { keyOrderOf, type SetWork } from './sorted-set.ts';
+import { STEP_TABLES } from '../../tuning/thresholds.ts';
 
 /** The states of all tables, by their position in the set. */
 interface States {
@@ -53,8 +54,8 @@ function* readStates(
     values: new ColumnBuilder(tids.length, type),
     times: spec.skipsNulls[i]! ? new Float64Array(tids.length) : rowTimes,
   }));
-  for (let from = 0; from < tids.length; from += STEP_TABLES) {
-    const step = tids.subarray(from, from + STEP_TABLES);
+  for (let from = 0; from < tids.length; from += STEP_TABLES.value) {
+    const step = tids.subarray(from, from + STEP_TABLES.value);
     const rows = yield* readLatest(step, spec, sets, slice);
     if (rows === undefined || rows.times.includes(NaN)) return undefined;
     rowTimes.set(rows.times, from);
@@ -87,7 +88,7 @@ function* inOrder(
   let start = 0;
   for (const part of keys) {
     // The length of a companion is not known beforehand.
-    const most = companions.length > 0 ? STEP_TABLES : Infinity;
+    const most = companions.length > 0 ? STEP_TABLES.value : Infinity;
     const size = Math.min(most, batchRows(0, valueBytes + batchBytes(part) / part.rows));
     for (let from = 0; from < part.rows; from += size) {
       const to = Math.min(part.rows, from + size);

@@ -9,12 +9,13 @@ import { isNull } from '../../functions/cells.ts';
 import { findFunction } from '../../functions/table.ts';
 import type { LatestRows, LatestSpec, ScanBlock, TableSets } from '../../scan.ts';
 import { STEP_UNITS, type Slice } from '../host/slice.ts';
-import { STEP_TABLES, keyVectors } from '../scan/table-sets.ts';
+import { keyVectors } from '../scan/table-sets.ts';
 import { inputOf, type AggregateRun } from './aggregate-run.ts';
+import { STEP_TABLES } from '../../tuning/thresholds.ts';
 
 /** By table; used within one call only. */
-const slots = new Int32Array(STEP_TABLES);
-const origins = new Int32Array(STEP_TABLES);
+const slots = new Int32Array(STEP_TABLES.greatest);
+const origins = new Int32Array(STEP_TABLES.greatest);
 
 /** What to ask of the vnode: a column for each call that has one. Undefined if the tables must be read. */
 export function latestSpecOf({

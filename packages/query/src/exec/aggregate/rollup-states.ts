@@ -20,9 +20,8 @@ import { bucketsOfKeys } from '../../rollup/computed-keys.ts';
 import { finalBefore } from '../../rollup/final-windows.ts';
 import type { Buckets } from '../../types/buckets.ts';
 import type { Scan, ScanBlock, ScanSpec, ScanTable } from '../../scan.ts';
+import { MAX_KNOWN_WINDOWS } from '../../tuning/thresholds.ts';
 
-/** The most windows that are remembered from one table for the next. */
-const KNOWN_WINDOWS_MAX = 100_000;
 /** The window of an aggregate without a window clause. */
 const NO_WINDOW: readonly number[] = [0];
 const UNUSABLE: readonly number[] = [];
@@ -217,7 +216,7 @@ export class RollupStates {
       : this.#allCalls.filter((call) => this.#callsFrom[call]! <= start);
     const last = this.times.add(end, -1);
     const window = { start, last, end, targets, calls, successor: undefined };
-    if (this.#known.size === KNOWN_WINDOWS_MAX) this.#known.clear();
+    if (this.#known.size === MAX_KNOWN_WINDOWS.value) this.#known.clear();
     this.#known.set(start, window);
     return window;
   }

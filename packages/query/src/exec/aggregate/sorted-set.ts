@@ -6,7 +6,8 @@ import type { KeyOrder, TableSets } from '../../scan.ts';
 import { typeOf } from './partials.ts';
 import type { Slice } from '../host/slice.ts';
 import { TABLE_UNITS } from '../scan/table-list.ts';
-import { STEP_TABLES, keyVectors } from '../scan/table-sets.ts';
+import { keyVectors } from '../scan/table-sets.ts';
+import { STEP_TABLES } from '../../tuning/thresholds.ts';
 
 /** The memory of a table beside its key, while they are sorted. */
 const SORT_BYTES = 16;
@@ -48,9 +49,9 @@ function* sort(
 ): Generator<undefined, KeyOrder | undefined> {
   const { groupBy, pieces } = fragment;
   const table = new KeyTable(groupBy.length);
-  const groups = new Int32Array(STEP_TABLES);
-  for (let from = 0; from < tids.length; from += STEP_TABLES) {
-    const step = tids.subarray(from, from + STEP_TABLES);
+  const groups = new Int32Array(STEP_TABLES.value);
+  for (let from = 0; from < tids.length; from += STEP_TABLES.value) {
+    const step = tids.subarray(from, from + STEP_TABLES.value);
     table.groupAll(keyVectors(groupBy, step, sets), 0, step.length, groups);
     // While all keys differ, a table's group is its position.
     if (table.count < from + step.length) return undefined;

@@ -3,14 +3,13 @@ import { valueOfKey, type AggregateRun } from './aggregate-run.ts';
 import { KeyTable } from '../../operators/key-table.ts';
 import type { QueryMemory } from '../host/query-memory.ts';
 import type { FilteredTable } from '../scan/table-list.ts';
+import {
+  FEW_ORDERED_TABLES,
+  LONG_BLOCK_ROWS,
+  PROBED_TABLES,
+  SAMPLE_TABLES,
+} from '../../tuning/thresholds.ts';
 
-/** The tables that are listed before the scan is asked how their rows are stored. */
-const SAMPLE_TABLES = 1024;
-/** Fewer tables are read quickly in any order. */
-const FEW_TABLES = 16;
-/** The tables whose first block is looked at, and the average rows from which those count as long. */
-const PROBED_TABLES = 4;
-const LONG_BLOCK_ROWS = 256;
 /** Estimated size of one table in the list. */
 const TABLE_BYTES = 100;
 
@@ -36,11 +35,11 @@ export function* tablesByKey(
   for (let step = tables.next(); ; step = tables.next()) {
     const isLast = step.done === true;
     if (!isLast && step.value === undefined) yield undefined;
-    else if (isLast || list.push(step.value!) % SAMPLE_TABLES === 0) {
+    else if (isLast || list.push(step.value!) % SAMPLE_TABLES.value === 0) {
       const tids = Uint32Array.from(list.slice(keys.count), ({ table }) => table.tid);
       const bytes = list.length * TABLE_BYTES + 2 * keys.byteSize;
       const sharesBlocks =
-        tids.length >= FEW_TABLES &&
+        tids.length >= FEW_ORDERED_TABLES.value &&
         scan.sets?.openBatches(tids, spec) !== undefined &&
         !haveLongBlocks(list.slice(keys.count), scan, spec);
       if (sharesBlocks || bytes > fragment.pieces!.bytes / 2 || !claim.trySet(bytes)) break;
@@ -61,13 +60,16 @@ export function* tablesByKey(
 /** A scan offers batches if most tables of its vnode are short, which these need not be. */
 function haveLongBlocks(tables: readonly FilteredTable[], scan: Scan, spec: ScanSpec): boolean {
   let rows = 0;
-  for (let i = 0; i < PROBED_TABLES; i++) {
-    const cursor = scan.open(tables[Math.floor((i * tables.length) / PROBED_TABLES)]!.table, spec);
+  for (let i = 0; i < PROBED_TABLES.value; i++) {
+    const cursor = scan.open(
+      tables[Math.floor((i * tables.length) / PROBED_TABLES.value)]!.table,
+      spec,
+    );
     try {
       rows += cursor.next()?.rows ?? 0;
     } finally {
       cursor.close();
     }
   }
-  return rows >= PROBED_TABLES * LONG_BLOCK_ROWS;
+  return rows >= PROBED_TABLES.value * LONG_BLOCK_ROWS.value;
 }

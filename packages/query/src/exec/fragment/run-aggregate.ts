@@ -17,16 +17,15 @@ import { emitInOrder, emitPartials } from '../aggregate/partials.ts';
 import type { QueryMemory } from '../host/query-memory.ts';
 import { BLOCK_UNITS, STEP_UNITS, Slice } from '../host/slice.ts';
 import { tablesOfFragment, type FilteredTable } from '../scan/table-list.ts';
-import { STEP_TABLES, TableSet, setsOfFragment } from '../scan/table-sets.ts';
+import { TableSet, setsOfFragment } from '../scan/table-sets.ts';
 import { tablesByKey } from '../aggregate/tables-by-key.ts';
 import { findFunction } from '../../functions/table.ts';
-
-/** Fewer tables do not pay for the setup of a scan in batches. */
-const MIN_BATCH_TABLES = 16;
-/** The coordinator orders this many groups itself as quickly. */
-const FEW_GROUPS = 1024;
-/** The retained values at which the states of finished tables are sent. */
-const WHOLE_TABLES_BYTES = 512 * 1024;
+import {
+  FEW_GROUPS,
+  MIN_BATCH_TABLES,
+  STEP_TABLES,
+  WHOLE_TABLES_BYTES,
+} from '../../tuning/thresholds.ts';
 
 /**
  * Runs an aggregate fragment, table by table or for sets of many tables. Yields encoded partial
@@ -44,7 +43,7 @@ export function* runAggregate(
   yield* isByKey ? runByKey(context, memory) : runByTid(context);
   const { run, hasSentPiece } = context;
   const canSort = order !== undefined && !isByKey && !hasSentPiece;
-  yield* canSort && run.groups.slots > FEW_GROUPS
+  yield* canSort && run.groups.slots > FEW_GROUPS.value
     ? emitInOrder(run, order)
     : emitPartials(run, hasSentPiece);
 }
@@ -79,7 +78,7 @@ function* runWholeTables(
   for (const filtered of tables) {
     yield* runTables([filtered], context);
     // After a piece, the run has only the rest of this table, which is a piece too.
-    if (!context.hasSentPiece && claim.bytes < WHOLE_TABLES_BYTES) continue;
+    if (!context.hasSentPiece && claim.bytes < WHOLE_TABLES_BYTES.value) continue;
     yield* emitAndRestart(context, undefined, context.hasSentPiece);
     context.hasSentPiece = false;
   }
@@ -116,7 +115,7 @@ function* runSets(
   for (const set of listing)
     if (set === undefined) yield undefined;
     else
-      yield* set.tids.length < MIN_BATCH_TABLES
+      yield* set.tids.length < MIN_BATCH_TABLES.value
         ? runTables(set.tables(sets), context)
         : runBatches(set, sets, context);
 }
@@ -133,8 +132,8 @@ function* runLatestOfSets(
     else listed.push(set);
   if (yield* tryLatestByTable(listed, sets, spec, context)) return;
   for (const set of listed)
-    for (let from = 0; from < set.tids.length; from += STEP_TABLES)
-      yield* runLatest(set.slice(from, from + STEP_TABLES), sets, spec, context);
+    for (let from = 0; from < set.tids.length; from += STEP_TABLES.value)
+      yield* runLatest(set.slice(from, from + STEP_TABLES.value), sets, spec, context);
 }
 
 /** Sends the latest values of many tables that are a group each. Returns false if it has sent nothing. */
@@ -148,7 +147,7 @@ function* tryLatestByTable(
   const count = listed.reduce((sum, { tids }) => sum + tids.length, 0);
   if (
     pieces?.order === undefined ||
-    count <= FEW_GROUPS ||
+    count <= FEW_GROUPS.value ||
     !listed.every((set) => set.isUnfiltered)
   )
     return false;
@@ -224,7 +223,7 @@ function* runBatches(
   const { fragment, colIds, nullsOnly } = context.run;
   const { columns, from, to } = fragment.scan;
   const spec = { colIds, columns, from, to, descending: false, nullsOnly };
-  const batches = tids.length < MIN_BATCH_TABLES ? undefined : sets.openBatches(tids, spec);
+  const batches = tids.length < MIN_BATCH_TABLES.value ? undefined : sets.openBatches(tids, spec);
   if (batches === undefined) return yield* runTables(set.tables(sets), context);
   const aggregate = new BatchAggregate(fragment, tids, condition, sets);
   for (const batch of batches) {

@@ -10,6 +10,7 @@ import { rowCostOf } from '../scan/short-blocks.ts';
 import { BLOCK_UNITS, Slice } from '../host/slice.ts';
 import { tablesOfFragment, type FilteredTable } from '../scan/table-list.ts';
 import { unorderedMarker } from '../rows/unordered.ts';
+import { FEW_CURSOR_ROWS, FEW_ROWS_PER_TABLE } from '../../tuning/thresholds.ts';
 
 /** Iterates over a table's rows in query order. */
 class TableReader {
@@ -93,12 +94,6 @@ class TableReader {
   }
 }
 
-/** The cursors may hold this many rows even if buffers are short. */
-const FEW_ROWS = 16_384;
-
-/** With at most this many rows per table, sorting them costs less than a cursor for each table. */
-const FEW_ROWS_PER_TABLE = 256;
-
 /**
  * Runs a rows fragment over many tables in time order, as a k-way merge: each table has a cursor, a
  * heap picks the next one, and runs of rows from one table are copied together. If one block per
@@ -111,7 +106,7 @@ export function* runOrdered(
   scan: Scan,
   memory: QueryMemory,
 ): Generator<Uint8Array | undefined> {
-  if ((fragment.tableLimit ?? Infinity) <= FEW_ROWS_PER_TABLE)
+  if ((fragment.tableLimit ?? Infinity) <= FEW_ROWS_PER_TABLE.value)
     return yield* runUnordered(fragment, scan, memory);
   const claim = memory.claim();
   const slice = new Slice();
@@ -134,7 +129,7 @@ export function* runOrdered(
         heap.push(reader);
         heldRows += reader.block!.rows;
         isOrdered =
-          (heldRows <= FEW_ROWS || memory.account.hasSpareMemory) &&
+          (heldRows <= FEW_CURSOR_ROWS.value || memory.account.hasSpareMemory) &&
           claim.trySet(heldRows * rowBytes);
         if (!isOrdered) break;
       } else reader.close();

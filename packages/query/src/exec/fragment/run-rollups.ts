@@ -28,9 +28,8 @@ import type { QueryMemory } from '../host/query-memory.ts';
 import { BLOCK_UNITS, Slice } from '../host/slice.ts';
 import { RangeBlocks, type ColumnSpec } from '../scan/range-blocks.ts';
 import { tablesOfFragment, type FilteredTable } from '../scan/table-list.ts';
+import { ROLLUP_CHUNK_TABLES } from '../../tuning/thresholds.ts';
 
-/** The tables whose state tables are looked up together. */
-const CHUNK_TABLES = 1024;
 /** The cost of merging one state of one call, in slice units. */
 const STATE_UNITS = 10;
 
@@ -70,7 +69,7 @@ export function* runRollups(
   const chunk: FilteredTable[] = [];
   for (const filtered of tablesOfFragment(fragment, scans.rows, reader.slice)) {
     if (filtered === undefined) yield undefined;
-    else if (chunk.push(filtered) === CHUNK_TABLES) yield* reader.add(chunk.splice(0));
+    else if (chunk.push(filtered) === ROLLUP_CHUNK_TABLES.value) yield* reader.add(chunk.splice(0));
   }
   yield* reader.add(chunk);
   yield* reader.finish();

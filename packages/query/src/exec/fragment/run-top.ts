@@ -21,9 +21,8 @@ import type { QueryMemory } from '../host/query-memory.ts';
 import { BLOCK_UNITS, Slice } from '../host/slice.ts';
 import { tablesOfFragment, type FilteredTable } from '../scan/table-list.ts';
 import { unorderedMarker } from '../rows/unordered.ts';
+import { MAX_TOP_BYTES } from '../../tuning/thresholds.ts';
 
-/** Rows beyond this size are sent, and the coordinator discards the excess. */
-const MAX_BUFFER_BYTES = 32 << 20;
 /** The cost of comparing or copying a buffered row, in slice units. */
 const ROW_UNITS = 8;
 
@@ -157,7 +156,7 @@ class TopRun {
   *#store(): Steps {
     const buffer = this.#buffer;
     buffer.addEncoded(this.#projector.take());
-    if (buffer.bytes <= MAX_BUFFER_BYTES && this.#claim.trySet(2 * buffer.bytes)) return;
+    if (buffer.bytes <= MAX_TOP_BYTES.value && this.#claim.trySet(2 * buffer.bytes)) return;
     if (this.#mustSort) yield unorderedMarker();
     this.#mustSort = false;
     for (const batch of buffer.clear()) yield encodeBatch(batch);

@@ -1,9 +1,8 @@
 import { Claim, ErrorCode, TaosError, isHeapFull, type Account } from '@tdnode/common';
+import { MIN_SPILL_BYTES } from '../../tuning/thresholds.ts';
 
 /** A query of at most this size runs even if the thread's heap is nearly full. */
 const SMALL_QUERY_BYTES = 4 * 1024 * 1024;
-/** A structure of at most this size waits for other queries: spilling smaller pieces would cost more. */
-const MIN_SPILL_BYTES = 4 * 1024 * 1024;
 
 /**
  * The state of the operators of one fragment, or of one plan at the coordinator. Each data structure
@@ -53,7 +52,7 @@ export class QueryMemory {
   /** `size` is that of the structure after the change. */
   #tryAdd(bytes: number, size: number): boolean {
     const held = this.#bytes + bytes;
-    if (size <= MIN_SPILL_BYTES || bytes < 0 || this.#isReleased)
+    if (size <= MIN_SPILL_BYTES.value || bytes < 0 || this.#isReleased)
       return this.add(bytes) === undefined;
     if (this.#check(held) !== undefined || !this.account.tryAdd('queries', bytes)) return false;
     this.#bytes = held;

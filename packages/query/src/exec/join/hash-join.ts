@@ -12,12 +12,11 @@ import { KeyRanges } from './key-ranges.ts';
 import { NearbyRows } from './nearby-rows.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 import { claimOrSpill, RowStore } from '../rows/row-store.ts';
-
-/** The shares of the query's budget for all right rows if they can go to disk, and for a part of the left rows. */
-const SHARE_OF_RIGHT = 1 / 2;
-const SHARE_OF_PART = 1 / 8;
-/** The size of a part of left rows in time order: larger ones would only delay the result. */
-const NEARBY_PART_BYTES = 1024 * 1024;
+import {
+  NEARBY_PART_BYTES,
+  SHARE_OF_LEFT_ROWS,
+  SHARE_OF_RIGHT_ROWS,
+} from '../../tuning/thresholds.ts';
 
 /** The joined rows. */
 export async function* hashJoin(
@@ -32,10 +31,10 @@ export async function* hashJoin(
   const { budgetBytes } = host.memory;
   try {
     if (node.holds === 'nearby') return yield* joinNearby(run);
-    if (node.holds === 'left' && (await left.buffer(budgetBytes * SHARE_OF_PART)))
+    if (node.holds === 'left' && (await left.buffer(budgetBytes * SHARE_OF_LEFT_ROWS.value)))
       return yield* new PartJoiner(node, precision, host).join(left.take(), right.rest());
     const fits = await right.buffer(
-      host.newFile === undefined ? Infinity : budgetBytes * SHARE_OF_RIGHT,
+      host.newFile === undefined ? Infinity : budgetBytes * SHARE_OF_RIGHT_ROWS.value,
     );
     yield* fits ? joinInMemory(run) : joinStored(run);
   } finally {
@@ -70,7 +69,7 @@ async function* joinNearby({ node, left, right, precision, host }: JoinRun): Asy
   const joiner = new PartJoiner(node, precision, host);
   const nearby = new NearbyRows(node, right.rest(), precision, right.claim);
   for await (const part of left.parts(
-    Math.min(NEARBY_PART_BYTES, host.memory.budgetBytes * SHARE_OF_PART),
+    Math.min(NEARBY_PART_BYTES.value, host.memory.budgetBytes * SHARE_OF_LEFT_ROWS.value),
   ))
     yield* joiner.join(part, nearby.upTo(part.at(-1)!));
 }
@@ -96,7 +95,7 @@ async function* joinStored({ node, left, right, precision, host }: JoinRun): Asy
       host,
       matched,
     );
-    for await (const part of left.parts(host.memory.budgetBytes * SHARE_OF_PART)) {
+    for await (const part of left.parts(host.memory.budgetBytes * SHARE_OF_LEFT_ROWS.value)) {
       const own = new KeyRanges(part, node.leftKeys, node.left.columns);
       // The mark of `in` also depends on rows whose keys match nothing.
       yield* joiner.join(

@@ -21,12 +21,11 @@ import { Groups } from '../rows/groups.ts';
 import { Probe } from './join-probe.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 import { claimOrSpill, RowStore } from '../rows/row-store.ts';
-
-/** The share of the query's budget for right rows that are not yet sorted out, and for those that are kept. */
-const SHARE_OF_PENDING = 1 / 8;
-const SHARE_OF_KEPT = 1 / 16;
-/** Right rows are sorted out at this size, or at that of the left rows, since that takes a pass over those. */
-const PENDING_BYTES = 8 * 1024 * 1024;
+import {
+  PENDING_JOIN_BYTES,
+  SHARE_OF_KEPT_ROWS,
+  SHARE_OF_PENDING_ROWS,
+} from '../../tuning/thresholds.ts';
 
 /** Arranging rows needs two copies of them, and for each a few numbers and a place in the table of keys. */
 export function bytesToJoin(batch: Batch): number {
@@ -54,11 +53,11 @@ export class PartJoiner {
     if (left.length === 0) return;
     const host = this.#host;
     const claim = host.memory.claim();
-    const kept = new RowStore(host.memory.budgetBytes * SHARE_OF_KEPT, host);
+    const kept = new RowStore(host.memory.budgetBytes * SHARE_OF_KEPT_ROWS.value, host);
     try {
       const maxBytes = Math.min(
-        host.memory.budgetBytes * SHARE_OF_PENDING,
-        Math.max(PENDING_BYTES, sumOf(left, bytesToJoin)),
+        host.memory.budgetBytes * SHARE_OF_PENDING_ROWS.value,
+        Math.max(PENDING_JOIN_BYTES.value, sumOf(left, bytesToJoin)),
       );
       const pending: Batch[] = [];
       let bytes = 0;

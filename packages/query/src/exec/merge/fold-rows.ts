@@ -11,9 +11,7 @@ import { rowTimes } from '../rows/time-order.ts';
 import { withComputed } from '../scan/computing-scan.ts';
 import { PartitionScan } from './partition-scan.ts';
 import type { Aggregate } from '../../physical/nodes.ts';
-
-/** If times ascend for fewer rows on average, it is cheaper to sort a batch than to take each run. */
-const MIN_RUN_ROWS = 8;
+import { MIN_ASCENDING_ROWS } from '../../tuning/thresholds.ts';
 
 /** Yields the partial states at the end, and earlier only if they outgrow their memory. */
 export async function* foldRows(
@@ -29,7 +27,7 @@ export async function* foldRows(
   for await (let batch of input) {
     let times = timesOf(batch);
     let bounds = time === undefined ? [0, batch.rows] : ascendingRuns(times);
-    if (time !== undefined && (bounds.length - 2) * MIN_RUN_ROWS > batch.rows) {
+    if (time !== undefined && (bounds.length - 2) * MIN_ASCENDING_ROWS.value > batch.rows) {
       const order = [{ column: time, descending: false }];
       batch = (await arrange([batch], columns, { keys: [], order }, host)).rows;
       times = timesOf(batch);

@@ -7,16 +7,14 @@ import { needsWholeSeries } from '../../functions/consecutive.ts';
 import { isSameRow } from '../../operators/vectors.ts';
 import type { Aggregate } from '../../physical/nodes.ts';
 import { PartitionScan } from './partition-scan.ts';
-import { arrange, partitionsOf, PIECE_ROWS } from '../rows/partitions.ts';
+import { arrange, partitionsOf } from '../rows/partitions.ts';
 import type { Partitions } from '../rows/partitions.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 import { runFragment } from '../fragment/run-fragment.ts';
 import { rowTimes } from '../rows/time-order.ts';
 import { foldRows } from './fold-rows.ts';
 import { takesRowsAsGiven } from '../../physical/aggregate-shape.ts';
-
-/** The share of the query's budget for rows that wait. The merge of their states needs the rest. */
-const SHARE_OF_PIECE = 1 / 8;
+import { PIECE_ROWS, SHARE_OF_WAITING_ROWS } from '../../tuning/thresholds.ts';
 
 type LocalAggregate = Pick<Aggregate, 'input' | 'fragment' | 'time' | 'partitioning' | 'series'>;
 
@@ -80,8 +78,8 @@ async function* piecesOf(
     rows += batch.rows;
     bytes += 2 * batchBytes(batch);
     if (
-      rows < PIECE_ROWS &&
-      bytes <= host.memory.budgetBytes * SHARE_OF_PIECE &&
+      rows < PIECE_ROWS.value &&
+      bytes <= host.memory.budgetBytes * SHARE_OF_WAITING_ROWS.value &&
       claim.trySet(bytes)
     )
       continue;

@@ -22,15 +22,13 @@ import { partialBatches } from '../aggregate/partials.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 import { partialTypes, slotKeys, sortPartials } from './sort-partials.ts';
 import { SpilledSets } from '../rows/spilled-sets.ts';
-
-/** The share of the query's budget that slots may take before they spill. Other operators need memory too. */
-const SHARE_IN_MEMORY = 3 / 4;
-/** The slots, the bytes, and the share of the budget, at which ordered states are turned into results. */
-const SLOTS_AT_ONCE = 8192;
-const BYTES_AT_ONCE = 4 * 1024 * 1024;
-const SHARE_AT_ONCE = 1 / 8;
-/** Merging a batch cannot be interrupted to spill, so it has at most one row for this much of the budget. */
-const BUDGET_BYTES_PER_ROW = 2048;
+import {
+  BUDGET_PER_MERGED_ROW,
+  SHARE_OF_ORDERED_SLOTS,
+  SHARE_OF_SLOTS,
+  SLOTS_AT_ONCE,
+  STATE_BYTES_AT_ONCE,
+} from '../../tuning/thresholds.ts';
 
 type Host = Omit<RunningHost, 'open'>;
 type Stream = AsyncIterator<Uint8Array>;
@@ -164,10 +162,10 @@ class Merging {
     const partials = this.#withinBudget(input);
     for await (const batch of partials) {
       await this.#add(batch);
-      if (this.#merger.reserve(host.memory.budgetBytes * SHARE_IN_MEMORY)) continue;
+      if (this.#merger.reserve(host.memory.budgetBytes * SHARE_OF_SLOTS.value)) continue;
       // Only another thread may have the disk.
       host.expect?.(Infinity);
-      if (this.#spillSets() && this.#merger.reserve(host.memory.budgetBytes * SHARE_IN_MEMORY))
+      if (this.#spillSets() && this.#merger.reserve(host.memory.budgetBytes * SHARE_OF_SLOTS.value))
         continue;
       if (host.newFile === undefined || this.#merger.groups.slots < 2) this.#merger.charge();
       else {
@@ -186,7 +184,10 @@ class Merging {
     const together = new RowOrder(
       linksWindows(this.#merge) ? keys.slice(0, this.#merge.shape.groupBy.length) : keys,
     );
-    const maxBytes = Math.min(BYTES_AT_ONCE, this.#host.memory.budgetBytes * SHARE_AT_ONCE);
+    const maxBytes = Math.min(
+      STATE_BYTES_AT_ONCE.value,
+      this.#host.memory.budgetBytes * SHARE_OF_ORDERED_SLOTS.value,
+    );
     let last: Batch | undefined;
     let isFull = false;
     for await (const [batch, next] of withNext(this.#withinBudget(partials))) {
@@ -211,13 +212,13 @@ class Merging {
       if (cut < batch.rows) await this.#add(sliceBatch(batch, cut, batch.rows));
       last = batch;
       if (this.#distinct.length > 0 && !this.#merger.reserve(Infinity)) this.#spillSets();
-      isFull = this.#merger.charge() > maxBytes || this.#merger.groups.slots >= SLOTS_AT_ONCE;
+      isFull = this.#merger.charge() > maxBytes || this.#merger.groups.slots >= SLOTS_AT_ONCE.value;
     }
     if (last === undefined || this.#merger.groups.slots > 0) yield* this.#results();
   }
 
   #withinBudget(partials: AsyncIterable<Batch>): AsyncIterable<Batch> {
-    const rows = Math.ceil(this.#host.memory.budgetBytes / BUDGET_BYTES_PER_ROW);
+    const rows = Math.ceil(this.#host.memory.budgetBytes / BUDGET_PER_MERGED_ROW.value);
     return rows < MAX_BATCH_ROWS ? sliced(partials, Math.max(1, rows)) : partials;
   }
 

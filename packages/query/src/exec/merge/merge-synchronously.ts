@@ -13,16 +13,11 @@ import { resultOfOneBatch } from './one-batch.ts';
 import { QueryMemory } from '../host/query-memory.ts';
 import { rowStepOf } from '../rows/row-steps.ts';
 import { withTicks } from '../rows/result-ticks.ts';
-
-/**
- * The input size that can be merged or processed in a few ms, even by code that V8 has not
- * optimized yet.
- */
-const MAX_INPUT_BYTES = 64 * 1024;
-/** The most filled windows or literal rows that this path handles. */
-const MAX_ROWS = 2048;
-/** The most work that its expressions may count. */
-const MAX_UNITS = 500_000;
+import {
+  MAX_SYNCHRONOUS_BYTES,
+  MAX_SYNCHRONOUS_ROWS,
+  MAX_SYNCHRONOUS_UNITS,
+} from '../../tuning/thresholds.ts';
 
 type Parts = readonly (readonly Uint8Array[])[];
 
@@ -38,7 +33,7 @@ export function canMergeSynchronously({ root }: QueryPlan): boolean {
     node = node.input;
   if (node.kind === 'pivot') return isSmallPivot(node);
   return node.kind === 'values'
-    ? node.rows.length <= MAX_ROWS
+    ? node.rows.length <= MAX_SYNCHRONOUS_ROWS.value
     : node.kind === 'gather' && node.merge.kind !== 'ordered';
 }
 
@@ -77,7 +72,7 @@ export function mergeSynchronously(
     const results: Batch[] = [];
     for (const batch of rowsOf(node.input, isProcessed || node.kind !== 'limit'))
       for (const result of step.isDone ? [] : step.apply(batch)) {
-        if (workDone() - workBefore > MAX_UNITS) throw new InputTooLarge();
+        if (workDone() - workBefore > MAX_SYNCHRONOUS_UNITS.value) throw new InputTooLarge();
         if (result.rows > 0) results.push(result);
       }
     return results;
@@ -99,7 +94,7 @@ function gathered(
   isProcessed: boolean,
 ): readonly Batch[] {
   const all = parts.length === 1 ? parts[0]! : parts.flat();
-  const isLong = all.reduce((sum, bytes) => sum + bytes.length, 0) > MAX_INPUT_BYTES;
+  const isLong = all.reduce((sum, bytes) => sum + bytes.length, 0) > MAX_SYNCHRONOUS_BYTES.value;
   if (isLong && isProcessed) throw new InputTooLarge();
   if (merge.kind !== 'aggregate') return all.map((bytes) => decodeOwnBatch(bytes));
   const direct =
@@ -118,5 +113,5 @@ class InputTooLarge extends Error {
 }
 
 function checkRowCount(rows: number): void {
-  if (rows > MAX_ROWS) throw new InputTooLarge();
+  if (rows > MAX_SYNCHRONOUS_ROWS.value) throw new InputTooLarge();
 }

@@ -5,9 +5,7 @@ import { sameRowsEnd, takeBatch } from '../../operators/vectors.ts';
 import type { AggregateMerge } from '../../physical/nodes.ts';
 import { compareKeys } from '../../sort/row-order.ts';
 import { resultOfComplete } from './complete-states.ts';
-
-/** The most groups that are sorted without a pause. */
-const MAX_GROUPS = 1024;
+import { MAX_SYNCHRONOUS_GROUPS } from '../../tuning/thresholds.ts';
 
 /** Rows `[from, to)`, which have the same key. */
 interface KeyRun {
@@ -53,7 +51,7 @@ function orderedRuns(
   for (let from = 0; from < rows;) {
     const to = keys.length === 0 ? rows : sameRowsEnd(keys, from, rows);
     const key = keys.map((vector) => valueOf(vector, from));
-    if (runs.push({ key, from, to }) > MAX_GROUPS) return undefined;
+    if (runs.push({ key, from, to }) > MAX_SYNCHRONOUS_GROUPS.value) return undefined;
     from = to;
   }
   const sorted = runs.toSorted(compareRuns);

@@ -16,11 +16,7 @@ import type { RunningHost } from '../host/plan-host.ts';
 import { bytesToArrange } from '../rows/partitions.ts';
 import { claimOrSpill } from '../rows/row-store.ts';
 import { sortRows } from '../rows/sort-rows.ts';
-
-/** The share of the query's budget that rows may take if they can spill. The merges below need memory too. */
-const SHARE_IN_MEMORY = 1 / 4;
-/** With more, even a small input could give a large result. */
-const FEW_CELLS = 32;
+import { FEW_PIVOT_CELLS, SHARE_OF_PIVOT_ROWS } from '../../tuning/thresholds.ts';
 
 /**
  * Makes one row of the rows of each group, with columns for each label. Rows that do not fit in
@@ -48,7 +44,7 @@ export function isSmallPivot({ cells, input }: Pivot): boolean {
     const { window, groupBy } = node.merge.shape;
     return window === undefined && groupBy.every(({ kind }) => kind !== 'column');
   };
-  return cells.length <= FEW_CELLS && isByTags(input);
+  return cells.length <= FEW_PIVOT_CELLS.value && isByTags(input);
 }
 
 /** `runPivot` in one go, for a small input. */
@@ -88,7 +84,8 @@ async function* wholeGroups(
   host: RunningHost,
 ): AsyncGenerator<readonly Batch[]> {
   const { memory, newFile } = host;
-  const maxBytes = newFile === undefined ? Infinity : memory.budgetBytes * SHARE_IN_MEMORY;
+  const maxBytes =
+    newFile === undefined ? Infinity : memory.budgetBytes * SHARE_OF_PIVOT_ROWS.value;
   const claim = memory.claim();
   const held: Batch[] = [];
   async function* allRows(): AsyncGenerator<Batch> {

@@ -7,11 +7,7 @@ import { fillRows } from './fill.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 import { RowStore } from '../rows/row-store.ts';
 import { timesOf } from '../rows/time-order.ts';
-
-/** The share of the query's budget from which groups are filled without waiting for the others. */
-const SHARE_OF_PIECE = 1 / 16;
-/** A piece is copied without a pause. */
-const MAX_PIECE_BYTES = 4 * 1024 * 1024;
+import { MAX_FILL_PIECE_BYTES, SHARE_OF_FILL_PIECE } from '../../tuning/thresholds.ts';
 
 /** Fills some whole groups at a time. */
 export async function* runFill(
@@ -21,7 +17,7 @@ export async function* runFill(
 ): AsyncGenerator<Batch> {
   const { roles, range, window } = node;
   const { memory, expect } = host;
-  const pieceBytes = memory.budgetBytes * SHARE_OF_PIECE;
+  const pieceBytes = memory.budgetBytes * SHARE_OF_FILL_PIECE.value;
   const keys = roles.flatMap(({ kind }, column) =>
     kind === 'key' ? [{ column, descending: false }] : [],
   );
@@ -52,7 +48,7 @@ export async function* runFill(
   const held: Batch[] = [];
   for await (let batch of input) {
     const last = held.at(-1);
-    const isFull = claim.bytes >= Math.min(pieceBytes, MAX_PIECE_BYTES);
+    const isFull = claim.bytes >= Math.min(pieceBytes, MAX_FILL_PIECE_BYTES.value);
     const endsGroup =
       last !== undefined && groups.compare(last, last.rows - 1, batch, batch.rows - 1) !== 0;
     let cut = isFull && endsGroup ? 0 : batch.rows;

@@ -13,15 +13,13 @@ import { valueOf } from '../../functions/cells.ts';
 import { takeBatch } from '../../operators/vectors.ts';
 import type { Sequence } from '../../physical/nodes.ts';
 import { evaluateOver, type RowStep } from '../rows/row-steps.ts';
+import { MAX_KNOWN_STEPS, MAX_SEQUENCE_ROWS } from '../../tuning/thresholds.ts';
 
 type Value = number | bigint;
 
 /** The work of a result row, and of running a program for one value. */
 const ROW_UNITS = 10;
 const PROGRAM_UNITS = 2000;
-/** Keeps a batch within a time slice if each of its values needs the program. */
-const MAX_ROWS = 1024;
-const MAX_KNOWN_STEPS = 16_384;
 /** The decimals that a double can have exactly. */
 const MAX_SCALE = 1e15;
 
@@ -40,7 +38,7 @@ export class SequenceStep implements RowStep {
     const kept = { rows: batch.rows, columns: shown.map((at) => batch.columns[at]!) };
     const rowBytes = columns.reduce((sum, { bytes }) => sum + bytes, 0);
     const size = Math.min(
-      MAX_ROWS,
+      MAX_SEQUENCE_ROWS.value,
       batchRows(columns.length, Math.min(rowBytes, batchBytes(kept))),
     );
     const sources = new Uint32Array(size);
@@ -92,7 +90,7 @@ export class SequenceStep implements RowStep {
       evaluateOver(step, 1, () => input),
       0,
     ) as Value | null;
-    if (this.#known.size < MAX_KNOWN_STEPS) this.#known.set(value, next);
+    if (this.#known.size < MAX_KNOWN_STEPS.value) this.#known.set(value, next);
     return next;
   }
 }

@@ -18,11 +18,7 @@ import { RowOrder } from '../../sort/row-order.ts';
 import { KeyTable } from '../../operators/key-table.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 import { sortRows } from '../rows/sort-rows.ts';
-
-/** The share of the query's budget that the values may take, with room to double, before they spill. */
-const SHARE_IN_MEMORY = 3 / 4;
-/** Left rows that are not worth another thread. */
-const FEW_ROWS = 16_384;
+import { FEW_SET_ROWS, SHARE_OF_SET_VALUES } from '../../tuning/thresholds.ts';
 
 /** The left rows that the operation keeps. */
 export async function* compareSets(
@@ -45,7 +41,7 @@ export async function* compareSets(
     const passed = values.select(batch);
     if (passed.length > 0) waiting.push(takeBatch(batch, passed));
     const mustSpill = values.mustSpill();
-    if (mayWait && !mustSpill && (rows += batch.rows) < FEW_ROWS) continue;
+    if (mayWait && !mustSpill && (rows += batch.rows) < FEW_SET_ROWS.value) continue;
     if (mayWait) host.expect!(Infinity);
     mayWait = false;
     yield* waiting.splice(0);
@@ -106,7 +102,10 @@ class CountedValues {
   mustSpill(): boolean {
     const { memory, newFile, expect } = this.#host;
     const bytes = this.#values.byteSize + this.#counts.byteLength;
-    if (2 * bytes <= memory.budgetBytes * SHARE_IN_MEMORY && this.#claim.trySet(2 * bytes))
+    if (
+      2 * bytes <= memory.budgetBytes * SHARE_OF_SET_VALUES.value &&
+      this.#claim.trySet(2 * bytes)
+    )
       return false;
     expect?.(Infinity);
     if (newFile === undefined) this.#claim.set(bytes);

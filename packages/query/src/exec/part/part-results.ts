@@ -9,9 +9,7 @@ import { mergeResults } from '../merge/merge-results.ts';
 import { paced } from '../run-plan.ts';
 import { localPartials } from '../merge/local-aggregate.ts';
 import { FirstRows } from './first-rows.ts';
-
-/** A smaller batch, as a filter leaves it, waits for more rows. */
-const MIN_SENT_BYTES = 16 * 1024;
+import { MIN_SENT_BYTES } from '../../tuning/thresholds.ts';
 
 /** The batches that a part sends. */
 export function partResults(
@@ -53,7 +51,7 @@ async function* combined(
     held.push(batch);
     rows += batch.rows;
     bytes += batchBytes(batch);
-    if (bytes >= MIN_SENT_BYTES) yield take();
+    if (bytes >= MIN_SENT_BYTES.value) yield take();
   }
   if (rows > 0) yield take();
 }

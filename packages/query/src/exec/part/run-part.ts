@@ -9,9 +9,7 @@ import { QueryMemory } from '../host/query-memory.ts';
 import { PLAN_ENDED } from '../run-plan.ts';
 import { partResults } from './part-results.ts';
 import { smallBytesOf, smallSourceMarker } from './small-source.ts';
-
-/** The bytes of input, or of results, at which the other side gets its turn. */
-const TURN_BYTES = 256 * 1024;
+import { TURN_BYTES } from '../../tuning/thresholds.ts';
 
 /** A time slice that runs as microtasks, and ends soon after `isDue` is true. It never rejects. */
 export type AsyncSlice = (isDue: () => boolean) => Promise<void>;
@@ -107,7 +105,7 @@ class PartRun {
 
   /** Runs the source for one time slice at most. Returns whether the operators can go on. */
   readSource(): boolean {
-    for (let bytes = 0; bytes < TURN_BYTES;) {
+    for (let bytes = 0; bytes < TURN_BYTES.value;) {
       const step = this.#source.next();
       this.#hasSourceEnded = step.done === true;
       if (step.done === true || step.value === undefined) break;
@@ -164,7 +162,7 @@ class PartRun {
       for await (const bytes of results) {
         this.#results.push(bytes);
         this.#resultBytes += bytes.length;
-        if (this.#resultBytes >= TURN_BYTES) await this.#wait('paused');
+        if (this.#resultBytes >= TURN_BYTES.value) await this.#wait('paused');
       }
     } catch (error) {
       this.#failure = { error };

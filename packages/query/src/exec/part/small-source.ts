@@ -4,14 +4,11 @@
  */
 import { decodeBatch, encodeBatch } from '@tdnode/common';
 import type { Fragment } from '@tdnode/contracts';
-
-/** Sending and starting a part costs about as much as operators spend on this many bytes. */
-const SMALL_BYTES = 64 * 1024;
-const SHARE_OF_BUDGET = 1 / 512;
+import { SMALL_SOURCE_BYTES, SMALL_SOURCE_SHARE } from '../../tuning/thresholds.ts';
 
 /** The most bytes that a small source produces. */
 export function smallBytesOf({ memoryBudgetBytes }: Fragment): number {
-  return Math.min(SMALL_BYTES, memoryBudgetBytes * SHARE_OF_BUDGET);
+  return Math.min(SMALL_SOURCE_BYTES.value, memoryBudgetBytes * SMALL_SOURCE_SHARE.value);
 }
 
 /** Each call returns a new buffer, since ownership of a batch is transferred. */

@@ -2,7 +2,8 @@
 import { f64Vector, SqlType } from '@tdnode/common';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { arrange, PIECE_ROWS } from './partitions.ts';
+import { arrange } from './partitions.ts';
+import { PIECE_ROWS } from '../../tuning/thresholds.ts';
 
 /** Two keys and the value to sort by; NaN is NULL. */
 type Row = readonly [number, number, number];
@@ -51,14 +52,14 @@ test('rows in any order, and the same rows once they are arranged', async () => 
 });
 
 test.each([-1, 0, 1])('a change at row %i of the second piece', async (offset) => {
-  const at = PIECE_ROWS + offset;
+  const at = PIECE_ROWS.value + offset;
   const changes: ((i: number) => Row)[] = [
     (i) => [Number(i >= at), 0, i],
     (i) => [0, Number(i === at), i],
     (i) => [0, 0, i < at ? i : i - 2],
   ];
   for (const rowAt of changes) {
-    const rows = Array.from({ length: PIECE_ROWS + 4 }, (_, i) => rowAt(i));
+    const rows = Array.from({ length: PIECE_ROWS.value + 4 }, (_, i) => rowAt(i));
     expect(JSON.stringify(await arranged(rows, false))).toBe(JSON.stringify(expected(rows, false)));
   }
 });

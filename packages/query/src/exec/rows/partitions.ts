@@ -23,6 +23,7 @@ import { sortRows } from './sort-rows.ts';
 import { Groups } from './groups.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 import { numberKeys } from '../../sort/radix-sort.ts';
+import { PIECE_ROWS, SHARE_OF_ARRANGED_ROWS } from '../../tuning/thresholds.ts';
 
 /** Whole partitions. `rows` is not limited to the length of a batch. */
 export interface Partitions {
@@ -34,11 +35,6 @@ export interface Partitions {
   /** If partitions are split: the rows that have all the neighbours that they need. */
   readonly complete?: readonly [from: number, to: number];
 }
-
-/** Rows that are arranged together, and that are processed between two pauses. */
-export const PIECE_ROWS = 32_768;
-/** The share of the query's budget that rows may take if they can spill. Their results need memory too. */
-const SHARE_IN_MEMORY = 3 / 4;
 
 /**
  * Arranging needs two copies of the rows and a few numbers per row, as do the operators that
@@ -68,13 +64,13 @@ export async function* partitionsOf<Piece = never>(
   const claim = host.memory.claim();
   const canSpill = split !== undefined || (keys.length > 0 && contiguous.length === 0);
   const maxBytes =
-    host.newFile === undefined ? Infinity : host.memory.budgetBytes * SHARE_IN_MEMORY;
+    host.newFile === undefined ? Infinity : host.memory.budgetBytes * SHARE_OF_ARRANGED_ROWS.value;
   let held: Batch[] = [];
   let [rows, bytes] = [0, 0];
   try {
     for (let step = await source.next(); step.done !== true; step = await source.next()) {
       let batch = step.value;
-      const cut = rows < PIECE_ROWS / 2 ? 0 : lastRunStart(batch, contiguous);
+      const cut = rows < PIECE_ROWS.value / 2 ? 0 : lastRunStart(batch, contiguous);
       if (cut > 0) {
         held.push(sliceBatch(batch, 0, cut));
         yield await arrange(held, columns, partitioning, host);
@@ -150,7 +146,7 @@ export async function arrange(
   { pause }: Pick<RunningHost, 'pause'>,
 ): Promise<Partitions> {
   const count = batches.reduce((sum, { rows }) => sum + rows, 0);
-  const pauseIfLarge = async (): Promise<void> => (count > PIECE_ROWS ? pause() : undefined);
+  const pauseIfLarge = async (): Promise<void> => (count > PIECE_ROWS.value ? pause() : undefined);
   const columns: Vector[] = [];
   for (const [at, { type }] of inputColumns.entries()) {
     columns.push(concatColumn(batches, at, type));
@@ -192,7 +188,7 @@ async function boundsAsGiven(
   let isSorted = true;
   let starts: Int32Array = new Int32Array(0);
   for (let row = 0, last = -1; row < rows.rows;) {
-    for (const to = Math.min(rows.rows, row + PIECE_ROWS); row < to;) {
+    for (const to = Math.min(rows.rows, row + PIECE_ROWS.value); row < to;) {
       const group = groups.groupAt(keys, row);
       const end = sameRowsEnd(keys, row, to);
       if (group < last) return undefined;
@@ -216,8 +212,8 @@ async function groupsOfRows(
   pauseIfLarge: () => Promise<void>,
 ): Promise<Uint32Array> {
   const groupOf = new Uint32Array(count);
-  for (let from = 0; from < count; from += PIECE_ROWS) {
-    numberGroups(keys, groups, groupOf, from, Math.min(count, from + PIECE_ROWS));
+  for (let from = 0; from < count; from += PIECE_ROWS.value) {
+    numberGroups(keys, groups, groupOf, from, Math.min(count, from + PIECE_ROWS.value));
     await pauseIfLarge();
   }
   return groupOf;
@@ -269,7 +265,7 @@ async function sortPartitions(
   for (let p = 0, paused = 0; p + 1 < bounds.length; p++) {
     const part = selection.subarray(bounds[p], bounds[p + 1]);
     if (!isInOrder(part, compare)) await sortWithPauses(part, ordering, pause);
-    if (bounds[p + 1]! - paused < PIECE_ROWS) continue;
+    if (bounds[p + 1]! - paused < PIECE_ROWS.value) continue;
     paused = bounds[p + 1]!;
     await pause();
   }

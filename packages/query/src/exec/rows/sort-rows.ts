@@ -7,15 +7,10 @@ import { takeBatch } from '../../operators/vectors.ts';
 import { SortBuffer, type RowShape } from '../../sort/sort-buffer.ts';
 import { SortedRuns } from '../../sort/sorted-runs.ts';
 import { TopFilter } from '../../sort/top-filter.ts';
+import { SHARE_OF_SORTED_RUN } from '../../tuning/thresholds.ts';
 
 /** Rows that are compared or copied between two pauses. */
 const ROWS_PER_PAUSE = 32_768;
-
-/**
- * The share of the query's budget that a run may use if the sort can spill. More gains little, and
- * other operators need memory too.
- */
-const SHARE_OF_RUN = 1 / 4;
 
 /** The specification of a sort. */
 export interface Sorting extends RowShape {
@@ -43,7 +38,7 @@ export async function* sortRows(
   const buffer = new SortBuffer(sorting);
   const top = limit === undefined ? undefined : new TopFilter(sorting.keys, limit);
   const claim = memory.claim();
-  const memoryBytes = memory.budgetBytes * SHARE_OF_RUN;
+  const memoryBytes = memory.budgetBytes * SHARE_OF_SORTED_RUN.value;
   const runs = newFile && new SortedRuns(sorting, { newFile, pause, memoryBytes });
   try {
     for await (const batch of rows) {

@@ -7,9 +7,8 @@ import { KeyTable } from '../../operators/key-table.ts';
 import type { Scan, ScanBlock, ScanSpec, ScanTable } from '../../scan.ts';
 import { BLOCK_UNITS, type Slice } from '../host/slice.ts';
 import type { FilteredTable } from './table-list.ts';
+import { FEW_RANGES } from '../../tuning/thresholds.ts';
 
-/** With more ranges than this, a table is first asked for its number of rows. */
-const FEW_RANGES = 64;
 /** The cost of narrowing one range, in slice units. */
 const RANGE_UNITS = 16;
 
@@ -91,7 +90,8 @@ export class NearSearch {
     const group = this.#groups[this.#keys.group(key)];
     if (group === undefined) return 'none';
     const { from, to } = group;
-    const rows = from.length > FEW_RANGES ? scan.countRows(table, -Infinity, Infinity) : undefined;
+    const rows =
+      from.length > FEW_RANGES.value ? scan.countRows(table, -Infinity, Infinity) : undefined;
     return rows !== undefined && rows < from.length ? 'all' : new NearRanges(from, to);
   }
 

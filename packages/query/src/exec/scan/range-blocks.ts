@@ -1,8 +1,6 @@
 import type { TimeRange } from '@tdnode/contracts';
 import type { BlockCursor, Scan, ScanBlock, ScanSpec, ScanTable } from '../../scan.ts';
-
-/** After this many ranges, one cursor that skips blocks is cheaper than a cursor for each. */
-const CURSORS_MAX = 8;
+import { MAX_RANGE_CURSORS } from '../../tuning/thresholds.ts';
 
 /** What to read of a table, apart from the times. */
 export type ColumnSpec = Pick<ScanSpec, 'colIds' | 'columns' | 'readsExpired'>;
@@ -30,8 +28,8 @@ export class RangeBlocks {
 
   /** Goes on to a range after all earlier ones. */
   begin({ from, to }: TimeRange): void {
-    if (this.#cursors > CURSORS_MAX) return;
-    const isLast = ++this.#cursors > CURSORS_MAX;
+    if (this.#cursors > MAX_RANGE_CURSORS.value) return;
+    const isLast = ++this.#cursors > MAX_RANGE_CURSORS.value;
     this.close();
     const times = { from, to: isLast ? this.#lastTime : to };
     this.#cursor = this.#scan.open(this.#table, { ...this.#spec, ...times, descending: false });

@@ -4,14 +4,13 @@ import { sliceVector } from '../../operators/vectors.ts';
 import { READ_UNITS, RowCost, rowsPerPart } from '../../scalar/cost.ts';
 import type { BlockCursor, Scan, ScanBlock, ScanSpec, ScanTable } from '../../scan.ts';
 import { ForwardingScan } from './forwarding-scan.ts';
+import { SHORT_PATTERN_BYTES } from '../../tuning/thresholds.ts';
 
 /**
  * Up to this much work per byte of stored strings, a fragment costs little more than decoding them
  * does, and blocks are not decoded to find their lengths.
  */
 const CHEAP_UNITS = 2 * READ_UNITS;
-/** The longest `like` pattern that counts as one pass over the string. */
-const SHORT_PATTERN_BYTES = 64;
 
 /**
  * Wraps a scan so that it splits blocks into short ones, if the fragment does much work per row.
@@ -41,7 +40,8 @@ export function rowCostOf({ scan, filter }: Extract<Fragment, { scan: unknown }>
     if (test.kind !== 'like' || operand.source !== 'column') return;
     const { colId, program } = scan.columns[operand.index]!;
     const { length } = test.pattern;
-    const perByte = length <= SHORT_PATTERN_BYTES && program === undefined ? READ_UNITS : length;
+    const perByte =
+      length <= SHORT_PATTERN_BYTES.value && program === undefined ? READ_UNITS : length;
     if (program === undefined) cost.addColumn(colId, perByte);
     else cost.addRead(program.steps.at(-1)!, perByte);
   };

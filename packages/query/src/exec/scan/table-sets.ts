@@ -6,11 +6,8 @@ import { tagTestsOf } from '../../operators/tag-tests.ts';
 import { TABLE_NAME, type TableSets } from '../../scan.ts';
 import type { Slice } from '../host/slice.ts';
 import { TABLE_UNITS, type FilteredTable } from './table-list.ts';
+import { SET_TABLES } from '../../tuning/thresholds.ts';
 
-/** A set is passed on at this size: enough to pay for the setup of a scan, and still little memory. */
-const SET_TABLES = 16_384;
-/** The tables whose tags are read in one step. A table's tags may take 16 KB. */
-export const STEP_TABLES = 256;
 /** The cost of listing a tid, in slice units. */
 const TID_UNITS = 4;
 
@@ -69,7 +66,7 @@ export function* setsOfFragment(
       at = listed.add(tids, at, slice);
       if (listed.hasUsedSlice) yield undefined;
     }
-    if (listed.count >= SET_TABLES) yield listed.take();
+    if (listed.count >= SET_TABLES.value) yield listed.take();
   }
   if (listed.count > 0) yield listed.take();
 }

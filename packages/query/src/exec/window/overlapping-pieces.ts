@@ -9,11 +9,9 @@ import type { WindowFunctions } from '../../physical/nodes.ts';
 import type { Frame } from '../../types/metadata.ts';
 import { WindowRows } from '../../window/frames.ts';
 import { findWindowFunction } from '../../window/functions.ts';
-import { arrange, bytesToArrange, PIECE_ROWS, type Partitions } from '../rows/partitions.ts';
+import { arrange, bytesToArrange, type Partitions } from '../rows/partitions.ts';
 import type { RunningHost } from '../host/plan-host.ts';
-
-/** The share of the query's budget at which a piece ends early. */
-const SHARE_OF_PIECE = 1 / 8;
+import { PIECE_ROWS, SHARE_OF_WINDOW_PIECE } from '../../tuning/thresholds.ts';
 
 /** The rows that each call reads around the current one; undefined if one may need its whole partition. */
 export function reachOf({ calls }: WindowFunctions): Frame[] | undefined {
@@ -42,7 +40,9 @@ export async function* overlappingPieces(
       held.push(batch);
       rows += batch.rows;
       claim.set(claim.bytes + bytesToArrange(batch));
-      const isFull = rows >= PIECE_ROWS || claim.bytes > host.memory.budgetBytes * SHARE_OF_PIECE;
+      const isFull =
+        rows >= PIECE_ROWS.value ||
+        claim.bytes > host.memory.budgetBytes * SHARE_OF_WINDOW_PIECE.value;
       if (!isFull || rows < 2 * kept) continue;
       const piece = await arrange(held, input.columns, partitioning, host);
       const windowRows = new WindowRows(piece.rows, piece.bounds, partitioning.order);

@@ -4,18 +4,17 @@ import { sliceBatch } from '../../operators/vectors.ts';
 import type { WindowFunctions } from '../../physical/nodes.ts';
 import { WindowRows } from '../../window/frames.ts';
 import { overlappingPieces, reachOf } from './overlapping-pieces.ts';
-import { PIECE_ROWS, partitionsOf, type Partitions } from '../rows/partitions.ts';
+import { partitionsOf, type Partitions } from '../rows/partitions.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 import { claimOrSpill } from '../rows/row-store.ts';
 import { StoredPartition, storingLargePartitions } from './stored-partition.ts';
 import { WindowCall } from './window-call.ts';
-
-/** The share of the query's budget that a partition may take beside the sort that delivers it. */
-const SHARE_OF_PARTITION = 1 / 2;
-/** The same, once there was no memory for the results. */
-const SHARE_OF_SMALL_PARTITION = 1 / 32;
-/** A longer partition is taken in overlapping pieces, if that needs no sort. */
-const STREAMED_ROWS = 4 * PIECE_ROWS;
+import {
+  MAX_WHOLE_PARTITION_ROWS,
+  PIECE_ROWS,
+  SHARE_OF_PARTITION,
+  SHARE_OF_SMALL_PARTITION,
+} from '../../tuning/thresholds.ts';
 
 type Piece = Partitions | StoredPartition;
 
@@ -38,7 +37,12 @@ export function runWindowFunctions(
   const reach = reachOf(node);
   const split = (sorted: AsyncIterable<Batch>): AsyncIterable<Piece> =>
     reach === undefined
-      ? storingLargePartitions(sorted, node, host.memory.budgetBytes * SHARE_OF_PARTITION, host)
+      ? storingLargePartitions(
+          sorted,
+          node,
+          host.memory.budgetBytes * SHARE_OF_PARTITION.value,
+          host,
+        )
       : overlappingPieces(sorted, node, reach, host);
   const canSplit = canBePaged || reach !== undefined;
   const streams = reach !== undefined && node.partitioning.isArranged;
@@ -47,7 +51,7 @@ export function runWindowFunctions(
     node.input.columns,
     node.partitioning,
     host,
-    canSplit ? { split, maxRows: streams ? STREAMED_ROWS : Infinity } : undefined,
+    canSplit ? { split, maxRows: streams ? MAX_WHOLE_PARTITION_ROWS.value : Infinity } : undefined,
   );
   return resultsOf(pieces, { node, calls, host, claim: host.memory.claim() }, canBePaged);
 }
@@ -68,7 +72,7 @@ async function* resultsOf(
     if (all !== undefined) yield* batchesOf(all, piece.complete);
     claim.set(0);
     if (all !== undefined) continue;
-    const maxBytes = host.memory.budgetBytes * SHARE_OF_SMALL_PARTITION;
+    const maxBytes = host.memory.budgetBytes * SHARE_OF_SMALL_PARTITION.value;
     yield* resultsOf(
       storingLargePartitions(batchesOf(piece.rows), node, maxBytes, host),
       run,
@@ -102,7 +106,7 @@ async function withResults(
     columns.push(step.value);
     bytes += batchBytes({ rows: rows.rows, columns: [step.value] });
     if (!fits(bytes)) return undefined;
-    if (rows.rows > PIECE_ROWS) await host.pause();
+    if (rows.rows > PIECE_ROWS.value) await host.pause();
   }
   return { rows: rows.rows, columns };
 }

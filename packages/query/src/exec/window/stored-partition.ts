@@ -9,11 +9,7 @@ import { grown } from '../../functions/aggregator.ts';
 import { arrange, bytesToArrange, type Partitions } from '../rows/partitions.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 import { RowStore } from '../rows/row-store.ts';
-
-/** Enough for the current row and both edges of a frame, each about to enter the next page. */
-const CACHED_PAGES = 6;
-/** The share of the query's budget that one page may take. */
-const SHARE_OF_PAGE = 1 / 64;
+import { CACHED_PAGES, SHARE_OF_PAGE } from '../../tuning/thresholds.ts';
 
 /** One partition in a scratch file. */
 export class StoredPartition implements PagedPartition {
@@ -32,7 +28,7 @@ export class StoredPartition implements PagedPartition {
     this.order = order;
     this.#store = new RowStore(0, host);
     this.#claim = host.memory.claim();
-    this.#pageBytes = host.memory.budgetBytes * SHARE_OF_PAGE;
+    this.#pageBytes = host.memory.budgetBytes * SHARE_OF_PAGE.value;
   }
 
   add(batch: Batch): void {
@@ -54,9 +50,9 @@ export class StoredPartition implements PagedPartition {
     const first = this.#firsts[index]!;
     const { rows, columns } = this.#store.at(index);
     const page = { first, end: first + rows, rows, columns };
-    this.#cached = [page, ...this.#cached.slice(0, CACHED_PAGES - 1)];
+    this.#cached = [page, ...this.#cached.slice(0, CACHED_PAGES.value - 1)];
     // All at once, before the operators that follow have taken the rest.
-    this.#claim.set(Math.max(this.#claim.bytes, CACHED_PAGES * batchBytes(page)));
+    this.#claim.set(Math.max(this.#claim.bytes, CACHED_PAGES.value * batchBytes(page)));
     return page;
   }
 

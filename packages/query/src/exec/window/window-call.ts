@@ -19,8 +19,8 @@ import { findWindowFunction, type WindowFunction } from '../../window/functions.
 import { PagedAggregate } from '../../window/paged-aggregate.ts';
 import { pagedNumbers } from '../../window/paged-functions.ts';
 import { FrameEdge, type PagedCall, type PagedPartition } from '../../window/paged-partition.ts';
-import { PIECE_ROWS } from '../rows/partitions.ts';
 import { timesOf } from '../rows/time-order.ts';
+import { PIECE_ROWS } from '../../tuning/thresholds.ts';
 
 export class WindowCall {
   readonly #written: WindowFunctionCall;
@@ -77,7 +77,7 @@ export class WindowCall {
     if (this.#own !== undefined) return this.#own.evaluate({ rows, args, parameters, frame, type });
     if (!this.#isSeries) {
       const frames = rows.frames(frame);
-      if (rows.count > PIECE_ROWS) yield rows.count * 8;
+      if (rows.count > PIECE_ROWS.value) yield rows.count * 8;
       return yield* framedAggregate(this.#call, args[0], frames, type);
     }
     const { bounds, count } = rows;
@@ -87,7 +87,7 @@ export class WindowCall {
       const series = this.#startSeries();
       for (let row = bounds[p - 1]!; row < bounds[p]!; row++) {
         builder.appendValue(nextOf(series, args[0]!, times, row), 1);
-        if ((row + 1) % PIECE_ROWS === 0) yield count * 8;
+        if ((row + 1) % PIECE_ROWS.value === 0) yield count * 8;
       }
     }
     return builder.finish();
