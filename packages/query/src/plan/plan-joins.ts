@@ -23,10 +23,13 @@ import { keepsRightRows } from '../types/metadata.ts';
 import {
   BUDGET_PER_JOIN_ROW,
   LARGE_JOIN_ROWS,
+  LARGER_INPUT_FACTOR,
   MAX_COUNTED_SCANS,
   MAX_KNOWN_VALUES,
   SMALL_INPUT_SHARE,
 } from '../tuning/thresholds.ts';
+import { postponeOuterJoin } from '../rules/postpone-outer-join.ts';
+import { named, unlessOff } from '../tuning/rule-switches.ts';
 
 /** Plans these values of each row of a node, with its joins as they are. */
 type PlanOf = (node: LogicalNode, values: readonly Expr[]) => QueryPlan;
@@ -41,17 +44,17 @@ export function* planJoins(
 ): PlanSteps<LogicalNode> {
   if (!nodesOf(root).some(({ kind }) => kind === 'join')) return root;
   const pushFilters = rewriter(exprs, FILTER_RULES);
-  const node = pushFilters(root);
+  const node = rewriter(exprs, { join: named({ postponeOuterJoin }) })(pushFilters(root));
   const scans = nodesOf(node).filter((one) => one.kind === 'scan');
-  if (scans.length > MAX_COUNTED_SCANS.value) return node;
-  const sizes = yield* countRows(scans, exprs, planOf);
+  const sizes =
+    scans.length > MAX_COUNTED_SCANS.value ? undefined : yield* countRows(scans, exprs, planOf);
   const largeRows = Math.min(LARGE_JOIN_ROWS.value, memoryBudgetBytes / BUDGET_PER_JOIN_ROW.value);
-  if (sizes === undefined) return node;
-  if (![...sizes.values()].some((rows) => rows >= largeRows) && !readsRollups(node)) return node;
-  return yield* new JoinPlanner(sizes, { largeRows, exprs, planOf, pushFilters }).plan(
-    node,
-    wanted,
-  );
+  const isLarge = [...(sizes?.values() ?? [])].some((rows) => rows >= largeRows);
+  // Even small inputs give a huge result if they are joined without a condition.
+  if (sizes === undefined || !(isLarge || readsRollups(node)))
+    return orderJoins(node, undefined, exprs);
+  const planner = new JoinPlanner(sizes, { largeRows, exprs, planOf, pushFilters });
+  return yield* planner.plan(node, wanted);
 }
 
 /** A rollup's history reaches a join only through an aggregate below it, however few the rows are. */
@@ -113,7 +116,7 @@ class JoinPlanner {
   };
 
   *plan(root: LogicalNode, wanted: readonly Expr[]): PlanSteps<LogicalNode> {
-    const node = this.#aggregatedEarly(this.#ordered(root));
+    const node = this.#aggregatedEarly(orderJoins(root, this.#rowsOf, this.#tools.exprs));
     this.#read = fieldsReadIn([node, wanted]);
     return yield* this.#arranged(node);
   }
@@ -122,21 +125,14 @@ class JoinPlanner {
     const { exprs, largeRows } = this.#tools;
     const node = mapInputs(original, (input) => this.#aggregatedEarly(input));
     const eager =
-      node.kind === 'aggregate' ? aggregateBelowJoin(node, this.#rowsOf, exprs) : undefined;
+      node.kind === 'aggregate'
+        ? unlessOff('aggregateBelowJoin', aggregateBelowJoin(node, this.#rowsOf, exprs))
+        : undefined;
     if (eager === undefined) return node;
     if (this.#rowsOf(eager.table) < largeRows && !readsRollups(eager.table)) return node;
     // The groups cost as much as their rows, so the other inputs should still filter them.
     this.#sizes.set(eager.groups, this.#rowsOf(eager.table));
     return eager.plan;
-  }
-
-  /** The plan with each tree of inner joins in a good order. */
-  #ordered(node: LogicalNode): LogicalNode {
-    const withinTree = (part: LogicalNode): LogicalNode =>
-      isExchangeable(part) ? mapInputs(part, withinTree) : this.#ordered(part);
-    return isExchangeable(node)
-      ? orderJoins(withinTree(node), this.#rowsOf, this.#tools.exprs)
-      : mapInputs(node, (input) => this.#ordered(input));
   }
 
   /** The plan with the small input of each join known or held. */
@@ -152,15 +148,17 @@ class JoinPlanner {
   }
 
   *#arrangeJoin(join: JoinNode): PlanSteps<LogicalNode> {
+    const { largeRows } = this.#tools;
     const [left, right] = [this.#rowsOf(join.left), this.#rowsOf(join.right)];
-    if (left >= this.#tools.largeRows && right <= left * SMALL_INPUT_SHARE.value)
+    const [leftRead, rightRead] = [this.#rowsReadBy(join.left), this.#rowsReadBy(join.right)];
+    if (leftRead >= largeRows && right <= leftRead * SMALL_INPUT_SHARE.value)
       return yield* this.#withSmallRight(join);
-    if (right < this.#tools.largeRows || left > right / 2) return join;
+    if (rightRead < largeRows || left * LARGER_INPUT_FACTOR.value > rightRead) return join;
     const { type, near, limit, rowNumber, mark } = join;
     // The mark of `in` also depends on rows whose keys match nothing.
     const canFilter =
       type !== 'full' &&
-      left <= right * SMALL_INPUT_SHARE.value &&
+      left <= rightRead * SMALL_INPUT_SHARE.value &&
       (mark?.test === undefined || join.condition !== undefined);
     const known = canFilter ? yield* this.#filteredBy(join, 'left') : join;
     if ((type === 'left' || type === 'full') && (near ?? limit ?? rowNumber) === undefined)
@@ -171,6 +169,12 @@ class JoinPlanner {
         right: known.left,
       };
     return { ...known, isLeftSmall: true };
+  }
+
+  /** A limit per key, as a lateral subquery has, returns few rows, but visits every key unless those are filtered. */
+  #rowsReadBy(node: LogicalNode): number {
+    const limit = node.kind === 'project' ? node.input : node;
+    return this.#rowsOf(limit.kind === 'limit' && limit.keys.length > 0 ? limit.input : node);
   }
 
   /** Known right rows filter the left ones of an inner join, and can be sent to the vnodes for others too. */
@@ -202,14 +206,15 @@ class JoinPlanner {
     const column = (at: number): ResultRows[number] => rows.map((row) => row[fields.length + at]!);
     const known = keys.map((key, i) => ({ key: key[other], known: key[side], values: column(i) }));
     const values: ValuesNode = { kind: 'values', fields, rows };
-    let matching = withKeys(join[other], known, exprs);
+    let matching = unlessOff('filterByKeys', withKeys(join[other], known, exprs)) ?? join[other];
     if (periods !== undefined) {
       const times = { start: column(keys.length), end: column(keys.length + 1) };
       matching = overlapping(matching, periods[other], times, exprs);
     }
     const result: JoinNode = { ...join, [side]: values, [other]: pushFilters(matching) };
     if (time.length === 0) return result;
-    const narrowed = { ...result, right: nearIntoScan(result, known, column(keys.length), exprs) };
+    const near = unlessOff('nearIntoScan', nearIntoScan(result, known, column(keys.length), exprs));
+    const narrowed = { ...result, right: near ?? result.right };
     return { ...result, right: nearTimes(narrowed, column(keys.length), exprs) };
   }
 

@@ -2,7 +2,7 @@
  * Moves a projection above the node that reads it, or merges it into that node, so that other rules
  * see through subqueries.
  */
-import { isVolatile } from '../logical/expr.ts';
+import { isVolatile, type Expr } from '../logical/expr.ts';
 import type { ProjectNode } from '../logical/nodes.ts';
 import { mapExpressions } from '../logical/map-expressions.ts';
 import type { Rule } from './rule.ts';
@@ -24,8 +24,10 @@ export const liftProjection: Rule = (node, exprs) => {
 
 /** Whether the projection's expressions may be copied to where its fields are used. */
 export function canInline({ outputs }: ProjectNode): boolean {
-  return outputs.every(
-    ({ expr }) =>
-      expr.kind !== 'call' || (!isVolatile(expr) && expr.height <= MAX_INLINED_HEIGHT.value),
-  );
+  return outputs.every(({ expr }) => canCopy(expr));
+}
+
+/** The same for one expression. */
+export function canCopy(expr: Expr): boolean {
+  return expr.kind !== 'call' || (!isVolatile(expr) && expr.height <= MAX_INLINED_HEIGHT.value);
 }

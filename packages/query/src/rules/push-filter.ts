@@ -2,11 +2,15 @@
  * Pushes conditions below sorts, set operations, and operators that process each value of their
  * keys independently.
  */
+import { isTextType } from '@tdnode/common';
+import { isIntegral } from '../functions/types.ts';
 import { conjunctsOf, isVolatile } from '../logical/expr.ts';
-import type { Expr, Exprs } from '../logical/expr.ts';
-import { filtered } from '../logical/nodes.ts';
+import type { Call, Expr, Exprs, Field } from '../logical/expr.ts';
+import { filtered, isUnlimited } from '../logical/nodes.ts';
 import type { FilterNode, LogicalNode } from '../logical/nodes.ts';
+import { MIRRORED } from '../logical/ranges.ts';
 import { isTag } from '../logical/time-axes.ts';
+import { canCopy } from './lift-projection.ts';
 import { dependsOnlyOn, splitMovable } from './rule.ts';
 import type { Rule } from './rule.ts';
 
@@ -22,6 +26,15 @@ export const pushFilter: Rule = (node, exprs) => {
       );
     case 'sort':
       return { ...input, input: { kind: 'filter', input: input.input, condition } };
+    case 'project': {
+      // `liftProjection` has left it in place, because some of its outputs must not be copied.
+      const outputs = input.outputs.filter(({ expr }) => canCopy(expr));
+      const fields = outputs.map(({ field }) => field);
+      return belowKeys(node, fields, exprs, (pushed) => ({
+        ...input,
+        input: filtered(input.input, pushed.map(exprs.inliner(outputs)), exprs),
+      }));
+    }
     case 'set': {
       if (isVolatile(condition)) return undefined;
       // Only the result of a union has all rows of its inputs.
@@ -30,12 +43,10 @@ export const pushFilter: Rule = (node, exprs) => {
           ? [[condition], []]
           : splitMovable(conjunctsOf(condition), () => true, exprs);
       if (pushed.length === 0) return undefined;
-      const inputs = input.inputs.map(({ node: one, columns }) => {
-        const inline = exprs.inliner(
-          input.fields.map((field, i) => ({ field, expr: columns[i]! })),
-        );
-        return { node: filtered(one, pushed.map(inline), exprs), columns };
-      });
+      const inputs = input.inputs.map(({ node: one, columns }) => ({
+        node: filtered(one, pushed.map(inlinerOf(input.fields, columns, exprs)), exprs),
+        columns,
+      }));
       return filtered({ ...input, inputs }, kept, exprs);
     }
     case 'aggregate': {
@@ -66,10 +77,47 @@ export const pushFilter: Rule = (node, exprs) => {
         ...input,
         input: filtered(input.input, pushed, exprs),
       }));
+    case 'limit':
+      // Whole groups are left out, which changes nothing for the others unless groups are counted.
+      if (!isUnlimited(input.groups)) return undefined;
+      return belowKeys(node, input.keys, exprs, (pushed) => ({
+        ...input,
+        input: filtered(input.input, pushed, exprs),
+      }));
     default:
       return undefined;
   }
 };
+
+/**
+ * Returns a function that restates a condition on the fields of a set operation for one input. A
+ * column of another type is converted first, since `length`, for example, depends on the type.
+ */
+function inlinerOf(
+  fields: readonly Field[],
+  columns: readonly Expr[],
+  exprs: Exprs,
+): (condition: Expr) => Expr {
+  const columnOf = new Map<Expr, Expr>(fields.map((field, i) => [field, columns[i]!]));
+  const inlineUnconverted = exprs.mapper((part) => columnOf.get(part));
+  // Integers and strings compare alike in all their types, and a scan tests them faster unconverted.
+  const comparesAlike = (arg: Expr): boolean => {
+    const column = columnOf.get(arg);
+    if (column === undefined) return arg.kind === 'constant';
+    return isTextType(column.type) || (isIntegral(column.type) && isIntegral(arg.type));
+  };
+  return exprs.mapper((part) => {
+    if (part.kind === 'call' && isComparison(part) && part.args.every(comparesAlike))
+      return inlineUnconverted(part);
+    const column = columnOf.get(part);
+    if (column === undefined) return undefined;
+    return column.type === part.type ? column : exprs.call('cast', [column], part);
+  });
+}
+
+function isComparison({ name }: Call): boolean {
+  return MIRRORED.has(name) || name === 'in' || name === 'is null';
+}
 
 function belowKeys(
   { condition }: FilterNode,

@@ -26,6 +26,7 @@ const RULE_NAMES = [
   'filterByKeys',
   'nearIntoScan',
   'orderJoins',
+  'postponeOuterJoin',
   // Work for the vnodes, in `physical/` and `distribute/`
   'chooseVgroups',
   'distribute',
