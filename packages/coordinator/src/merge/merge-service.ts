@@ -9,7 +9,7 @@ import {
 import { errorOf, failureOf } from '@tdnode/contracts';
 import { runPlan, targetsOfPlan, type PlanTarget, type QueryPlan } from '@tdnode/query';
 import { BatchQueue } from './batch-queue.ts';
-import { environmentOf, planInSlices, replayOf, type PlanRequest } from './planning.ts';
+import { planOfRequest, type PlanRequest } from './planning.ts';
 import {
   MAX_BATCHES_IN_FLIGHT,
   creditOf,
@@ -78,9 +78,7 @@ export class MergeService {
   async #plan(request: PlanRequest, account: Account): Promise<void> {
     const { post } = this.#environment;
     try {
-      const plan = await planInSlices(request.statement, environmentOf(request), account, {
-        run: replayOf(request),
-      });
+      const plan = await planOfRequest(request, account);
       post({ kind: 'answer', batches: [serialize(plan)], isLast: true }, []);
     } catch (error) {
       post({ kind: 'answer', batches: [], isLast: true, failure: failureOf(error) }, []);

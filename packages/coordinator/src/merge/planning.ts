@@ -74,15 +74,33 @@ export interface PlanRequest {
   readonly listings: ReadonlyMap<string, Listing | undefined>;
   /** By database. */
   readonly vgroups: ReadonlyMap<string, readonly number[]>;
-  /** The results that planning cannot do without, in the order in which it asks for them. */
+  /** The results of the plans that are `isRequired`, in the order in which the planner asks for them. */
   readonly required?: (ResultRows | undefined)[];
+  /** If the planner needs one more of those, that plan is the answer. Otherwise it does without. */
+  readonly asksForMore?: boolean;
 }
 
-/** Answers the planner on a thread that runs no plans for it. */
-export function replayOf({ required = [] }: PlanRequest): RunForPlanner | undefined {
-  if (required.length === 0) return undefined;
-  let next = 0;
-  return (plan) => Promise.resolve(plan.isRequired && required[next++]);
+/**
+ * Plans a request on a thread that runs no plans for the planner. Resolves with the select's plan,
+ * or with one that `isRequired` if the request `asksForMore`.
+ */
+export function planOfRequest(request: PlanRequest, account: Account): Promise<QueryPlan> {
+  return runInSlices(replayedSteps(request), account);
+}
+
+function* replayedSteps(request: PlanRequest): PlanSteps<QueryPlan> {
+  const { statement, required = [], asksForMore = false } = request;
+  const steps = planInSteps(statement, environmentOf(request));
+  let replayed = 0;
+  let results: (ResultRows | undefined)[] | undefined;
+  for (;;) {
+    const { done, value } = steps.next(results);
+    if (done === true) return value;
+    const plan = value.find(({ isRequired }) => isRequired);
+    if (plan !== undefined && asksForMore && replayed === required.length) return plan;
+    results = plan && [required[replayed++]];
+    yield [];
+  }
 }
 
 /** Looks up everything that the statement names. */

@@ -294,6 +294,8 @@ export async function executeExplain(
 
 /** Planning yields to the event loop before it starts on a select list with this many items. */
 const WIDE_ITEMS = 500;
+/** A merge thread plans anew after each subquery that is run for it. Further ones become joins. */
+const MAX_PLANNING_ROUNDS = 16;
 
 /** Undefined on a cache miss, and if the where clause is too costly to bind on this thread. */
 function cachedPlan({ statement, planEnvironment, environment }: SelectRun): QueryPlan | undefined {
@@ -316,20 +318,25 @@ async function makePlan(selectRun: SelectRun): Promise<QueryPlan> {
   const { plans, merges } = environment;
   const maxUnits = merges && thresholds.MAX_LOCAL_PLANNING_UNITS.value;
   const required: PlanRequest['required'] = [];
+  const run: RunForPlanner = async (part) => {
+    const rows = await readForPlanner((await startQuery(part, selectRun)).batches, part, account);
+    if (part.isRequired) required.push(rows);
+    return rows;
+  };
   let plan: QueryPlan;
   try {
     if (statement.branches.some(({ items }) => items.length >= WIDE_ITEMS))
       await account.pause(SHORT_STATEMENT_ITERATIONS);
     account.resume();
-    const run: RunForPlanner = async (part) => {
-      const rows = await readForPlanner((await startQuery(part, selectRun)).batches, part, account);
-      if (part.isRequired) required.push(rows);
-      return rows;
-    };
     plan = await planInSlices(statement, planEnvironment, account, { run, maxStepUnits: maxUnits });
   } catch (error) {
     if (merges === undefined || !isTooComplex(error)) throw error;
-    plan = await merges.plan({ ...planRequestOf(statement, planEnvironment), required }, account);
+    const request = { ...planRequestOf(statement, planEnvironment), required };
+    for (let round = 1; ; round++) {
+      plan = await merges.plan({ ...request, asksForMore: round < MAX_PLANNING_ROUNDS }, account);
+      if (!plan.isRequired) break;
+      await run(plan);
+    }
   }
   plans?.add(statement, planEnvironment, plan);
   return plan;

@@ -143,10 +143,10 @@ export interface OnlyRow {
   /** Adds the aggregate's results, and those of the subqueries after it, to each outer row. */
   readonly join: (outer: LogicalNode, condition: Expr | undefined) => LogicalNode;
   /**
-   * Evaluated over the joined rows: the first column, and whether `having` and `limit` keep the row
+   * Evaluated over the joined rows: the columns, and whether `having` and `limit` keep the row
    * (never NULL).
    */
-  readonly value: Expr;
+  readonly values: readonly Expr[];
   readonly exists: Expr;
 }
 

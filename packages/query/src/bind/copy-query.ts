@@ -23,6 +23,17 @@ export function copyQuery(query: BoundQuery, exprs: Exprs): BoundQuery {
   return { ...query, columns, node: copier.node(query.node) };
 }
 
+/** A copy of a plan with new fields, and the copies of those `fields` that the caller needs. */
+export function copyPlan(
+  node: plan.LogicalNode,
+  fields: readonly Field[],
+  exprs: Exprs,
+): { readonly node: plan.LogicalNode; readonly fields: readonly Field[] } {
+  const copier = new Copier(exprs);
+  const copies = fields.map(copier.field);
+  return { node: copier.node(node), fields: copies };
+}
+
 /** Works from the root down, so that a field is needed if it has been copied before its node is. */
 class Copier {
   readonly #fields = new Map<Expr, Field>();

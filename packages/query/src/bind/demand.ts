@@ -4,7 +4,7 @@
  */
 import { SqlType, countWork } from '@tdnode/common';
 import { expressionsOf, someExpression } from '@tdnode/sql';
-import type { Expression, SelectBranch, SelectStatement } from '@tdnode/sql';
+import type { Expression, FromItem, SelectBranch, SelectStatement } from '@tdnode/sql';
 import { callsOf, isAggregated, ordinalOf } from './syntax.ts';
 
 /** Tells whether a column is needed, by its name in lower case. Undefined means that all are. */
@@ -34,7 +34,7 @@ export function demandOf(select: SelectBranch, ofStars: Demand): Demand {
   if (hasStar && ofStars === undefined) return undefined;
   const expressions = expressionsOf(select);
   if (expressions.some((one) => someExpression(one, takesAllColumns))) return undefined;
-  const names = namesIn(expressions);
+  const names = namesIn([...expressions, ...select.from.flatMap(lateralExpressionsOf)]);
   for (const { join } of select.from)
     for (const name of join?.using ?? []) names.add(name.toLowerCase());
   return (name) => names.has(name) || (hasStar && ofStars!(name));
@@ -67,6 +67,13 @@ function keysOf({ branches, tail }: SelectStatement): Expression[] {
   const sorted = [...branches, tail].flatMap((one) => one?.orderBy ?? []);
   const others = branches.flatMap(({ partitionBy, distinctOn = [] }) => [partitionBy, distinctOn]);
   return [...sorted.map(({ expression }) => expression), ...others.flat()];
+}
+
+/** A lateral subquery may use the columns of the sources before it. */
+function lateralExpressionsOf(item: FromItem): Expression[] {
+  return item.kind === 'subquery' && item.isLateral
+    ? item.select.branches.flatMap(expressionsOf)
+    : [];
 }
 
 function takesAllColumns(part: Expression): boolean {

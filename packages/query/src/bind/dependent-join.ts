@@ -1,5 +1,5 @@
 /**
- * Correlated scalar subqueries with non-equality conditions on outer columns, which cannot be
+ * Correlated scalar and lateral subqueries with non-equality conditions on outer columns, which cannot be
  * decorrelated by grouping the inner rows. Each outer row is numbered and joined to its inner rows,
  * and the aggregate or the limit is applied per row number.
  */
@@ -23,7 +23,7 @@ export interface DependentJoin {
 export function unsupportedCorrelation(): TaosError {
   return invalidOperation(
     'invalid expression',
-    'this subquery can use outer columns only in equalities; other comparisons need a scalar subquery with plain aggregates or limit 1',
+    'this subquery can use outer columns only in equalities; other comparisons need a scalar or lateral subquery with plain aggregates or a limit',
   );
 }
 
@@ -38,20 +38,45 @@ export function dependentJoin(
   exprs: Exprs,
 ): DependentJoin {
   if (node.kind !== 'project') throw unsupportedCorrelation();
-  const value = node.outputs.find(({ field }) => field === column)!.expr;
+  const { input, outputs } = node;
+  if (input.kind === 'limit' && (input.rows.limit !== 1 || input.rows.offset !== 0))
+    throw unsupportedCorrelation();
+  const { join, isMatched } = dependentRows(input, condition, exprs);
+  const { expr } = outputs.find(({ field }) => field === column)!;
+  return { value: isMatched === undefined ? expr : onlyIf(isMatched, expr, exprs), join };
+}
+
+/** The rows of an aggregate or a limit, for each outer row. */
+export interface DependentRows {
+  /** Adds their fields to the outer rows. One without inner rows stays, unless an offset skips it. */
+  readonly join: (left: LogicalNode) => LogicalNode;
+  /** Not true for such an outer row; undefined if there is always an inner row. */
+  readonly isMatched: Expr | undefined;
+}
+
+/** `node` lacks the `condition` on outer columns. Throws TaosError unless it is a plain aggregate or limit. */
+export function dependentRows(
+  node: LogicalNode,
+  condition: Expr | undefined,
+  exprs: Exprs,
+): DependentRows {
   const pairs = new Pairs(condition, exprs);
-  const { input } = node;
-  if (input.kind === 'aggregate' && hasOneRow(input))
-    return { value, join: (left) => aggregatePerRow(left, input, pairs, exprs) };
-  if (input.kind === 'limit' && takesFirstRow(input))
-    return { value: pairs.ifMatched(value), join: (left) => firstPerRow(left, input, pairs) };
+  if (node.kind === 'aggregate' && hasOneRow(node))
+    return { join: (left) => aggregatePerRow(left, node, pairs, exprs), isMatched: undefined };
+  if (node.kind === 'limit' && node.keys.length === 0 && isUnlimited(node.groups))
+    return { join: (left) => firstPerRow(left, node, pairs), isMatched: pairs.matched };
   throw unsupportedCorrelation();
+}
+
+/** The value where the condition is true, and otherwise NULL. */
+export function onlyIf(condition: Expr, value: Expr, exprs: Exprs): Expr {
+  return exprs.call('case', [condition, value, exprs.constant(null, NULL)], value);
 }
 
 /** The left join of outer and inner rows. */
 class Pairs {
   readonly rowNumber: Field = newField('row', BIGINT);
-  readonly #matched = newField('matched', BOOL);
+  readonly matched = newField('matched', BOOL);
   readonly #condition: Expr | undefined;
   readonly #exprs: Exprs;
 
@@ -62,13 +87,13 @@ class Pairs {
 
   /** The value, or `otherwise` for an outer row without inner rows. */
   ifMatched(value: Expr, otherwise: Expr = this.#exprs.constant(null, NULL)): Expr {
-    return this.#exprs.call('case', [this.#matched, value, otherwise], value);
+    return this.#exprs.call('case', [this.matched, value, otherwise], value);
   }
 
   of(left: LogicalNode, inner: LogicalNode): LogicalNode {
     const outputs = [
       ...fieldsOf(inner).map((field) => ({ field, expr: field })),
-      { field: this.#matched, expr: this.#exprs.boolean(true) },
+      { field: this.matched, expr: this.#exprs.boolean(true) },
     ];
     const right: LogicalNode = { kind: 'project', input: inner, outputs };
     return { ...joined('left', left, right, this.#condition), rowNumber: this.rowNumber };
@@ -80,10 +105,6 @@ function hasOneRow({ keys, window, calls, companions, lookBack }: AggregateNode)
     ['aggregate', 'last_row'].includes(findFunction(name)!.family),
   );
   return isPlain && keys.length + companions.length === 0 && (window ?? lookBack) === undefined;
-}
-
-function takesFirstRow({ keys, rows, groups }: LimitNode): boolean {
-  return keys.length === 0 && isUnlimited(groups) && rows.limit === 1 && rows.offset === 0;
 }
 
 function aggregatePerRow(

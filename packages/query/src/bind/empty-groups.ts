@@ -6,11 +6,13 @@ import type { AggregateNode, LogicalNode, SetInput, SortKey } from '../logical/n
 import { fieldsOf } from '../logical/properties.ts';
 import { BOOL } from '../scalar/value-types.ts';
 import type { Relation } from './from.ts';
-import { tagsOf } from './grouping.ts';
+import { copyPlan } from './copy-query.ts';
+import { tagScan } from './grouping.ts';
+import type { Subqueries } from './subquery.ts';
 
 /**
  * The rows of an aggregate whose keys are tags, and a row for each other group of the tables that
- * meet the conditions on tags. It has the aggregate's fields, in the order of the keys, but with
+ * meet the conditions on tags, which may use `subqueries`. It has the aggregate's fields, in the order of the keys, but with
  * the empty groups last, as in TDengine.
  *
  * ```
@@ -20,43 +22,27 @@ import { tagsOf } from './grouping.ts';
  */
 export function withEmptyGroups(
   aggregate: AggregateNode,
-  { node: scan, scope }: Relation,
+  from: Relation,
+  subqueries: Subqueries,
   conditions: readonly Expr[],
   exprs: Exprs,
 ): LogicalNode {
-  const tags = tagsOf(scope);
-  if (scan.kind !== 'scan' || tags === undefined) return aggregate;
-  const stored = new Set(fieldsOf(scan));
-  // A condition on a subquery may choose among the tables, and is not known without the rows.
-  if (!conditions.every((condition) => readsOnly(condition, stored))) return aggregate;
-  if (!aggregate.keys.every(({ expr }) => readsOnly(expr, tags))) return aggregate;
+  if (from.node.kind !== 'scan') return aggregate;
+  const tables = subqueries.joinedTo(tagScan(from), from.node);
+  const ofTables = new Set(fieldsOf(tables));
+  const isOfTables = (expr: Expr): boolean => readsOnly(expr, ofTables);
+  if (!aggregate.keys.every(({ expr }) => isOfTables(expr))) return aggregate;
 
   // A field has one origin in a plan, so both inputs of the union get their own.
   const fields = fieldsOf(aggregate);
-  const own = new Map<Expr, Field>(
-    [...tags, ...fields].map((one) => [one, newField(one.name, one)]),
-  );
-  const ofTables = exprs.mapper((part) => own.get(part));
-  const sources = [...scan.sources].filter(([field]) => own.has(field));
-  const tables = filtered(
-    {
-      ...scan,
-      sources: new Map(sources.map(([field, source]) => [own.get(field)!, source])),
-      filter: scan.filter && ofTables(scan.filter),
-      tagsOnly: true,
-    },
-    conditions.filter((condition) => readsOnly(condition, tags)).map(ofTables),
-    exprs,
-  );
+  const own = new Map<Expr, Field>(fields.map((one) => [one, newField(one.name, one)]));
   const keys = aggregate.keys.map(({ field }) => field);
-  const emptyKeys = aggregate.keys.map(({ field, expr }) => ({
-    field: newField(field.name, field),
-    expr: ofTables(expr),
-  }));
+  const chosen = filtered(tables, conditions.filter(isOfTables), exprs);
+  const allGroups = copyPlan(aggregated(chosen, aggregate.keys, []), keys, exprs);
   const ofNoRows = (field: Field): Expr => {
     const call = aggregate.calls.find((one) => one.field === field);
     const value = call === undefined ? null : findFunction(call.name)!.ofNoRows;
-    return emptyKeys[keys.indexOf(field)]?.field ?? exprs.constant(value, field);
+    return allGroups.fields[keys.indexOf(field)] ?? exprs.constant(value, field);
   };
   const renamed = <T extends { readonly field: Field }>(part: T): T => ({
     ...part,
@@ -73,7 +59,7 @@ export function withEmptyGroups(
       columns: [...fields.map((field) => own.get(field)!), exprs.boolean(false)],
     },
     {
-      node: aggregated(tables, emptyKeys, []),
+      node: allGroups.node,
       columns: [...fields.map(ofNoRows), exprs.boolean(true)],
     },
   ];

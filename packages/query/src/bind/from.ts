@@ -8,7 +8,7 @@ import { fieldsOf, isNeverNull } from '../logical/properties.ts';
 import { firstTimeOf } from '../logical/time-axes.ts';
 import { BOOL } from '../scalar/value-types.ts';
 import type { Listing, PlanEnvironment, PlanTable } from '../types/metadata.ts';
-import type { BindContext, ResultField } from './context.ts';
+import type { BindContext, BoundQuery, ResultField } from './context.ts';
 import { isDemanded, type Demand } from './demand.ts';
 import { Scope } from './scope.ts';
 import type { ScopeColumn, ScopeMember } from './scope.ts';
@@ -152,11 +152,18 @@ function bindSubquery(
   isJoined: boolean,
   demand: Demand,
 ): Relation {
-  const { alias, db, columns: names = [] } = item;
   const query = context.sources.bind(item, demand, context);
   // A view may have types that its reader's dialect lacks.
-  const { node, columns } =
-    context.dialect.typing === undefined ? withStorageTypes(query, context) : query;
+  const readable = context.dialect.typing === undefined ? withStorageTypes(query, context) : query;
+  return relationOf(item, readable, isJoined);
+}
+
+/** The result of an item's select, under the item's alias and column names. Throws TaosError. */
+export function relationOf(
+  { alias, db, columns: names = [] }: FromSelect,
+  { node, columns }: Pick<BoundQuery, 'node' | 'columns'>,
+  isJoined: boolean,
+): Relation {
   if (names.length > columns.length)
     throw invalidOperation(
       'invalid column name',

@@ -98,6 +98,18 @@ export function tagsOf({ members, table }: Scope): ReadonlySet<Field> | undefine
   );
 }
 
+/** One row for each table of a stored table or supertable, with its tags and name. Throws TaosError for other sources. */
+export function tagScan({ node, scope }: Relation): LogicalNode {
+  if (node.kind !== 'scan')
+    throw invalidOperation('invalid table name', 'select tags reads one table or supertable');
+  const tags: ReadonlySet<Expr> = tagsOf(scope)!;
+  return {
+    ...node,
+    sources: new Map([...node.sources].filter(([field]) => tags.has(field))),
+    tagsOnly: true,
+  };
+}
+
 /**
  * The groups of a supertable or pivot are sorted by key, and so are groups by tags, unless a subquery orders,
  * joins or aggregates the rows.

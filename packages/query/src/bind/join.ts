@@ -5,18 +5,18 @@ import {
   someExpression,
   type Expression,
   type FromItem,
+  type FromSelect,
   type JoinClause,
   type SelectBranch,
 } from '@tdnode/sql';
 import { joined } from '../logical/nodes.ts';
-import { plainSite, type BindContext, type Site } from './context.ts';
-import { comparable, unified } from './conversions.ts';
+import type { BindContext, BoundQuery } from './context.ts';
 import type { Demand } from './demand.ts';
-import { bindConjuncts } from './expression.ts';
-import { bindSource, withPresence, type Relation } from './from.ts';
-import { Scope, type ScopeColumn } from './scope.ts';
-import { constantOfSubquery } from './subquery.ts';
-import { both, columnNamed } from './syntax.ts';
+import { bindSource, relationOf, withPresence, type Relation } from './from.ts';
+import { bindJoinCondition, usingColumns } from './join-condition.ts';
+import { isPerRow, joinPerRow } from './lateral.ts';
+import { Scope, type UsingColumn } from './scope.ts';
+import { areInnerJoins, both, columnNamed } from './syntax.ts';
 import { bindTimeJoin } from './time-join.ts';
 
 /** The rows of a `from` clause. */
@@ -33,36 +33,86 @@ export function bindFrom(select: SelectBranch, context: BindContext, demand: Dem
       scope: new Scope([]),
       on: undefined,
     };
-  const isJoined = from.length > 1;
-  const sources = from.map((item) => {
-    const source = bindSource(item, context, isJoined, demand);
-    return isJoined && isCounted(source, select) ? withPresence(source, context.exprs) : source;
-  });
-  const areInner = from.every(
-    ({ join }) =>
-      join === undefined ||
-      (join.mode === undefined && (join.side === 'inner' || join.side === 'cross')),
-  );
-  let on: Expression | undefined;
-  const joinOf = (first: number, last: number): Relation => {
-    let left = sources[first]!;
+  if (from.length === 1) {
+    const { node, scope } = bindSource(from[0]!, context, false, demand);
+    return { node, scope, on: undefined };
+  }
+  const tree = new JoinTree(select, context, demand);
+  const { node, scope } = tree.bind(0, from.length - 1);
+  return { node, scope, on: tree.on };
+}
+
+/** The right side of a join. */
+interface Operand extends Relation {
+  /** Of a lateral subquery that uses the columns of the left side. */
+  readonly correlated?: BoundQuery;
+}
+
+class JoinTree {
+  /** See `BoundFrom.on`. */
+  on: Expression | undefined;
+  readonly #select: SelectBranch;
+  readonly #context: BindContext;
+  readonly #areInner: boolean;
+  /** Undefined for a lateral subquery, which is bound once its left side is. */
+  readonly #sources: readonly (Relation | undefined)[];
+
+  constructor(select: SelectBranch, context: BindContext, demand: Demand) {
+    this.#select = select;
+    this.#context = context;
+    this.#areInner = areInnerJoins(select.from);
+    this.#sources = select.from.map((item) =>
+      isLateral(item) ? undefined : this.#counted(bindSource(item, context, true, demand)),
+    );
+  }
+
+  /** The join of the items from `first` to `last`. */
+  bind(first: number, last: number): Relation {
+    const { from } = this.#select;
+    const context = this.#context;
+    let left: Relation = this.#sources[first] ?? this.#lateral(first, new Scope([]));
+    /** The names since the last comma, if there is one. They come first for `using`. */
+    let sinceComma: Scope | undefined;
     for (let at = first + 1; at <= last;) {
-      const clause = from[at]!.join ?? CROSS;
-      const isPlain = areInner || from[at]!.join !== undefined;
-      const end = isPlain ? at + (clause.sources ?? 1) - 1 : ownJoinsEnd(from, sources, at);
-      if (areInner && clause.on !== undefined) on = both(on, clause.on);
-      left = bindJoin(
-        left,
-        joinOf(at, end),
-        areInner ? { ...clause, on: undefined } : clause,
-        context,
-      );
+      const written = from[at]!.join;
+      const clause = written ?? CROSS;
+      const isPlain = this.#areInner || written !== undefined;
+      const end = isPlain ? at + (clause.sources ?? 1) - 1 : ownJoinsEnd(from, this.#sources, at);
+      const right =
+        end === at && isLateral(from[at]!) ? this.#lateral(at, left.scope) : this.bind(at, end);
+      const using = usingColumns(clause, [sinceComma, left.scope], right.scope, context);
+      if (this.#areInner && clause.on !== undefined) this.on = both(this.on, clause.on);
+      const own = this.#areInner ? { ...clause, on: undefined } : clause;
+      left = bindJoin(left, right, own, using, context);
+      sinceComma =
+        written === undefined
+          ? right.scope
+          : sinceComma && Scope.ofJoin(sinceComma, right.scope, using);
       at = end + 1;
     }
     return left;
-  };
-  const relation = joinOf(0, from.length - 1);
-  return { node: relation.node, scope: relation.scope, on };
+  }
+
+  #lateral(at: number, left: Scope): Operand {
+    const item = this.#select.from[at] as FromSelect;
+    const query = this.#context.bindQuery(item.select, left);
+    const relation = relationOf(item, query, true);
+    if (query.correlation.length === 0) return this.#counted(relation);
+    if (isCounted(relation, this.#select))
+      throw invalidOperation(
+        'invalid expression',
+        `count(${item.alias}.*) does not take a lateral subquery: count one of its columns`,
+      );
+    return { ...relation, correlated: query };
+  }
+
+  #counted(source: Relation): Relation {
+    return isCounted(source, this.#select) ? withPresence(source, this.#context.exprs) : source;
+  }
+}
+
+function isLateral(item: FromItem): boolean {
+  return item.kind === 'subquery' && item.isLateral === true;
 }
 
 /** Whether the select has `count(source.*)`. */
@@ -83,7 +133,7 @@ function isCounted({ scope }: Relation, select: SelectBranch): boolean {
  */
 function ownJoinsEnd(
   from: readonly FromItem[],
-  sources: readonly Relation[],
+  sources: readonly (Relation | undefined)[],
   first: number,
 ): number {
   const clauses: JoinClause[] = [];
@@ -93,8 +143,16 @@ function ownJoinsEnd(
     next = from[first + 1 + clauses.length]?.join
   )
     clauses.push(next);
+  if (!clauses.some(({ side }) => side === 'right' || side === 'full')) return first;
+  const own = sources.slice(first, first + 1 + clauses.length);
+  // It may use the tables before the comma, so neither order is right.
+  if (own.includes(undefined))
+    throw invalidOperation(
+      'invalid expression',
+      'after a comma, a right or full join cannot be combined with lateral: write cross join',
+    );
   const scopeOf = (count: number): Scope =>
-    new Scope(sources.slice(first, first + count).flatMap(({ scope }) => scope.members));
+    new Scope(own.slice(0, count).flatMap((source) => source!.scope.members));
   const isOwn = ({ on, using, sources: count = 1 }: JoinClause, i: number): boolean => {
     const [before, scope] = [scopeOf(i + 1), scopeOf(i + 1 + count)];
     const isForeign = (part: Expression): boolean => part.kind === 'column' && !scope.has(part);
@@ -103,8 +161,7 @@ function ownJoinsEnd(
       (on === undefined || !someExpression(on, isForeign))
     );
   };
-  const matters = clauses.some(({ side }) => side === 'right' || side === 'full');
-  return matters && clauses.every(isOwn) ? first + clauses.length : first;
+  return clauses.every(isOwn) ? first + clauses.length : first;
 }
 
 const NOWHERE = { start: 0, end: 0 };
@@ -120,46 +177,34 @@ const CROSS: JoinClause = {
 
 function bindJoin(
   left: Relation,
-  right: Relation,
+  right: Operand,
   clause: JoinClause,
+  using: readonly UsingColumn[],
   context: BindContext,
 ): Relation {
-  const { exprs, dialect } = context;
-  const { side, mode, on, using } = clause;
-  const members = [...left.scope.members, ...right.scope.members];
+  const { exprs } = context;
+  const { side, mode } = clause;
+  const { correlated } = right;
   for (const { qualifier } of right.scope.members)
     if (qualifier !== undefined && left.scope.star(qualifier) !== undefined)
       throw invalidOperation(
         'self join not allowed',
         `${qualifier} is named twice: give each an alias of its own`,
       );
-  const pairs = using.map((name) =>
-    [left, right].map(({ scope }) =>
-      scope.resolve(columnNamed(name, NOWHERE), 'illegal column name'),
-    ),
-  );
-  const merged = pairs.map(([a, b]): ScopeColumn => {
-    if (side === 'full')
-      return { ...a!, expr: exprs.call('coalesce', unified([a!.expr, b!.expr], context)) };
-    return side === 'right' ? b! : a!;
-  });
-  const scope = new Scope(members, undefined, [
-    ...merged,
-    ...left.scope.merged.filter(({ name }) => !using.includes(name)),
-    ...right.scope.merged.filter(({ name }) => !using.includes(name)),
-  ]);
-  const site: Site = {
-    ...plainSite(context, scope, 'illegal column name'),
-    special: (part) => ('select' in part ? constantOfSubquery(part, site) : undefined),
-  };
-  const conditions = [
-    ...pairs.map(([a, b]) => exprs.call('=', comparable('=', a!.expr, b!.expr, context))),
-    ...bindConjuncts(on && dialect.condition(on, scope), site, 'on'),
-  ];
+  const isOfTime = mode === 'asof' || mode === 'window';
+  if (correlated !== undefined && (isOfTime || side === 'right' || side === 'full'))
+    throw invalidOperation(
+      'invalid expression',
+      `a lateral subquery cannot use the left side of ${isOfTime ? mode : side} joins`,
+    );
+  const scope = Scope.ofJoin(left.scope, right.scope, using);
+  if (correlated !== undefined && isPerRow(correlated))
+    return { node: joinPerRow(left.node, correlated, { clause, using, scope }, context), scope };
+  const bound = bindJoinCondition(left, right, { clause, using, scope }, context);
+  const conditions = [...(correlated?.correlation ?? []), ...bound.conditions];
   // A right join is a left join with the inputs swapped.
-  const [kept, other] = side === 'right' ? [right, left] : [left, right];
-  if (mode === 'asof' || mode === 'window')
-    return { node: bindTimeJoin(kept, other, clause, conditions, context), scope };
+  const [kept, other] = side === 'right' ? [bound.right, bound.left] : [bound.left, bound.right];
+  if (isOfTime) return { node: bindTimeJoin(kept, other, clause, conditions, context), scope };
   const outer = side === 'full' ? 'full' : 'left';
   const type =
     mode === 'anti'

@@ -31,7 +31,7 @@ export function hasOneRow(
 export function onlyRowOf(
   { select, binder, context: { exprs } }: SelectParts,
   aggregate: AggregateNode,
-  value: Expr,
+  values: readonly Expr[],
   having: readonly Expr[],
 ): OnlyRow {
   if (!binder.windows.isEmpty)
@@ -64,5 +64,5 @@ export function onlyRowOf(
     }));
     return joinSubqueries(counts.size === 0 ? input : { kind: 'project', input, outputs });
   };
-  return { join, value, exists };
+  return { join, values, exists };
 }

@@ -32,6 +32,19 @@ export interface ScopeMember {
   readonly presence?: Expr;
 }
 
+/** One name of `join … using`: its column on each side, and the column that stands for both. */
+export interface UsingColumn {
+  readonly left: ScopeColumn;
+  readonly right: ScopeColumn;
+  readonly merged: ScopeColumn;
+}
+
+/** What the joins of a scope have merged, and what `*` then stands for. */
+interface Merges {
+  readonly merged: readonly ScopeColumn[];
+  readonly star: readonly ScopeColumn[];
+}
+
 /**
  * The prefix of pinned names. It cannot collide, since no name in SQL text starts with a control
  * character.
@@ -47,20 +60,33 @@ export class Scope {
    * The columns that `join … using` has merged. They hide the members' columns of the same name,
    * unless those are qualified.
    */
-  readonly merged: readonly ScopeColumn[];
+  readonly #merged: readonly ScopeColumn[];
+  readonly #mergedStar: readonly ScopeColumn[] | undefined;
   readonly #pinned: ScopeColumn[] = [];
   #time: ScopeColumn | undefined;
   #isTimeNameTaken = false;
+  #outer: Scope | undefined;
 
-  constructor(
-    members: readonly ScopeMember[],
-    table?: PlanTable,
-    merged: readonly ScopeColumn[] = [],
-  ) {
+  constructor(members: readonly ScopeMember[], table?: PlanTable, merges?: Merges) {
     this.members = members;
     this.table = table;
-    this.merged = merged;
+    this.#merged = merges?.merged ?? [];
+    this.#mergedStar = merges?.star;
     if (table !== undefined) this.#time = this.times[0];
+  }
+
+  /** The names of both sides of a join. In `*`, the columns of `using` come first, and once. */
+  static ofJoin(left: Scope, right: Scope, using: readonly UsingColumn[]): Scope {
+    const members = [...left.members, ...right.members];
+    if (using.length + left.#merged.length + right.#merged.length === 0) return new Scope(members);
+    const own = using.map(({ merged }) => merged);
+    const replaced = new Set(using.flatMap((one) => [one.left, one.right]));
+    const isKept = (column: ScopeColumn): boolean => !replaced.has(column);
+    const stars = [left, right].flatMap((side) => side.star(undefined) ?? []);
+    return new Scope(members, undefined, {
+      merged: [...own, ...[...left.#merged, ...right.#merged].filter(isKept)],
+      star: [...own, ...stars.filter(isKept)],
+    });
   }
 
   get isSupertable(): boolean {
@@ -81,7 +107,7 @@ export class Scope {
   }
 
   useTime(expr: Expr | undefined): void {
-    const columns = [...this.merged, ...this.members.flatMap(({ star }) => star)];
+    const columns = [...this.#merged, ...this.members.flatMap(({ star }) => star)];
     const name = columns.find((column) => column.expr === expr)?.name ?? 'ts';
     this.#time = expr && { name, expr, role: 'time' };
   }
@@ -127,6 +153,12 @@ export class Scope {
         `several tables have a column ${name}: write table.${name}`,
         reference.start,
       ).withCode3(ErrorCode3.PAR_AMBIGUOUS_COLUMN);
+    if (this.#outer?.has(reference) === true)
+      throw invalidOperation(
+        reason,
+        `a subquery can use the outer column ${name} only in its where clause`,
+        reference.start,
+      );
     if (!this.hasDatabaseOf(reference))
       throw invalidOperation(reason, `${reference.db}.${table} is not in the from clause`);
     if (table !== undefined && this.star(table) === undefined)
@@ -141,6 +173,11 @@ export class Scope {
     throw invalidOperation(reason, `${owner} has no column ${name}`, reference.start).withCode3(
       ErrorCode3.PAR_INVALID_COLUMN,
     );
+  }
+
+  /** For the error about a name that belongs to the enclosing select. */
+  noteOuter(outer: Scope | undefined): void {
+    this.#outer = outer;
   }
 
   /** `_ts` stands for a time column `ts`, unless the select list defines an alias `_ts` in other terms. */
@@ -164,11 +201,8 @@ export class Scope {
       (member) => qualifier === undefined || member.qualifier === qualifier,
     );
     if (members.length === 0) return undefined;
-    const columns = members.flatMap(({ star }) => star);
-    if (qualifier !== undefined || this.merged.length === 0) return columns;
-    const isMerged = ({ name }: ScopeColumn): boolean =>
-      this.merged.some((one) => one.name === name);
-    return [...this.merged, ...columns.filter((column) => !isMerged(column))];
+    const merged = qualifier === undefined ? this.#mergedStar : undefined;
+    return merged ?? members.flatMap(({ star }) => star);
   }
 
   /** An error hint for a column name that was written as a string literal. */
@@ -188,10 +222,12 @@ export class Scope {
   #matches(reference: ColumnReference): ScopeColumn[] {
     const { table, name } = reference;
     if (!this.hasDatabaseOf(reference)) return [];
-    const direct = name.startsWith(PINNED)
-      ? this.#pinned[Number(name.slice(1))]
-      : table === undefined && this.merged.find((one) => one.name === name);
-    if (direct) return [direct];
+    const pinned = name.startsWith(PINNED) ? this.#pinned[Number(name.slice(1))] : undefined;
+    if (pinned !== undefined) return [pinned];
+    if (table === undefined && this.#merged.length > 0) {
+      const merged = this.#merged.filter((one) => one.name === name);
+      if (merged.length > 0) return merged;
+    }
     const found: ScopeColumn[] = [];
     for (const { qualifier, names } of this.members) {
       const column = table === undefined || table === qualifier ? names.get(name) : undefined;

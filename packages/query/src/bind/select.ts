@@ -24,6 +24,7 @@ import {
   finishAggregation,
   groupOrderOf,
   startAggregation,
+  tagScan,
   tagsOf,
   trueForOf,
 } from './grouping.ts';
@@ -61,6 +62,7 @@ export function bindSelect(
   const { exprs, dialect } = context;
   const from = bindFrom(branch, context, demandOf(branch, ofStars));
   const { scope } = from;
+  scope.noteOuter(outer);
   const { select, axis } = explicitOver(from, branch, context, outer !== undefined, ofStars);
   const binder = new SelectBinder(select, scope, context);
   const parts: SelectParts = { select, from, binder, context };
@@ -113,7 +115,7 @@ export function bindSelect(
       node: aggregate,
       columns: select.items.map((item, i) => resultField(item, items[i]!, binder.rows)),
       correlation: correlation.conditions,
-      onlyRow: onlyRowOf(parts, aggregate, items[0]!, having),
+      onlyRow: onlyRowOf(parts, aggregate, items, having),
     };
   const filled =
     fillGaps(parts, aggregate, results, where) ??
@@ -157,17 +159,6 @@ function refuseWindowClauses({ sliding, fill, every }: SelectBranch): void {
   if (fill !== undefined) throw invalidOperation('fill only available for interval query');
   if (every !== undefined)
     throw invalidOperation('invalid parameters', 'range and every require interp');
-}
-
-function tagScan({ node, scope }: Relation): LogicalNode {
-  if (node.kind !== 'scan')
-    throw invalidOperation('invalid table name', 'select tags reads one table or supertable');
-  const tags: ReadonlySet<Expr> = tagsOf(scope)!;
-  return {
-    ...node,
-    sources: new Map([...node.sources].filter(([field]) => tags.has(field))),
-    tagsOnly: true,
-  };
 }
 
 function checkTagsOnly({ from, select }: SelectParts, used: readonly Expr[]): void {
@@ -283,7 +274,7 @@ function bindFill(
   )
     return {
       node: select.hasEmptyGroups
-        ? withEmptyGroups(aggregate, from, where.conditions, context.exprs)
+        ? withEmptyGroups(aggregate, from, binder.rowSubqueries, where.conditions, context.exprs)
         : aggregate,
       having,
       results,

@@ -4,10 +4,11 @@
  */
 import type { TagValue } from '@tdnode/common';
 import type { InSubquery, SelectStatement, Subquery } from '@tdnode/sql';
-import { newField, type Expr, type Exprs, type Named } from '../logical/expr.ts';
+import { isVolatile, newField, type Expr, type Exprs, type Named } from '../logical/expr.ts';
 import { haveSameKeys } from '../logical/join-keys.ts';
 import type { ValueType } from '../scalar/scalar-function.ts';
 import { MAX_COMPARED_VALUES } from '../tuning/thresholds.ts';
+import { BOOL, isNumber, isTime } from '../scalar/value-types.ts';
 
 /** All rows of a subquery that matter to its expression. */
 export interface SubqueryResult {
@@ -15,13 +16,29 @@ export interface SubqueryResult {
   readonly values: readonly TagValue[];
 }
 
+/** What is known of a subquery of `in` whose rows are too many to list. */
+export interface SubqueryEnds {
+  readonly type: ValueType;
+  readonly least: TagValue;
+  readonly greatest: TagValue;
+  readonly hasNull: boolean;
+}
+
+/** Gives both sides of the comparison of `in`, for a value of its subquery. */
+type Comparison = (value: Expr) => readonly [Expr, Expr];
+
 /** The subqueries of one statement whose results are known. */
 export class SubqueryValues {
   readonly #results = new Map<SelectStatement, SubqueryResult>();
+  readonly #ends = new Map<SelectStatement, SubqueryEnds>();
   readonly #constants: Named[] = [];
 
   add(select: SelectStatement, result: SubqueryResult): void {
     this.#results.set(select, result);
+  }
+
+  addEnds(select: SelectStatement, ends: SubqueryEnds): void {
+    this.#ends.set(select, ends);
   }
 
   resultOf(select: SelectStatement): SubqueryResult | undefined {
@@ -31,11 +48,13 @@ export class SubqueryValues {
   /**
    * The value of the expression; undefined if it must become a join. A scalar subquery is a field
    * until `inline` replaces it, so that it is compared as a column is, not converted as a literal.
+   * Values that `in` cannot look up are compared one by one, up to `maxCompared` of them.
    */
   bind(
     expression: Subquery | InSubquery,
-    operands: (value: Expr) => readonly [Expr, Expr],
+    operands: Comparison,
     exprs: Exprs,
+    maxCompared = MAX_COMPARED_VALUES.value,
   ): Expr | undefined {
     const result = this.#results.get(expression.select);
     if (result === undefined) return undefined;
@@ -57,10 +76,34 @@ export class SubqueryValues {
       haveSameKeys(left, type)
     )
       return exprs.call('in', [left, ...constants]);
-    if (constants.length > MAX_COMPARED_VALUES.value) return undefined;
-    return constants
-      .map((expr) => exprs.inliner([{ field, expr }])(test))
-      .reduce((a, b) => exprs.call('or', [a, b]));
+    if (constants.length > maxCompared) return undefined;
+    return exprs.or(constants.map((expr) => exprs.inliner([{ field, expr }])(test)));
+  }
+
+  /**
+   * An equivalent of `mark`, the result of `in` as a join, that also states the range of the operand.
+   * So the subquery bounds the time range, as its list would. Undefined if its ends are not known.
+   */
+  withEnds(
+    { select }: Subquery | InSubquery,
+    mark: Expr,
+    operands: Comparison,
+    exprs: Exprs,
+  ): Expr | undefined {
+    const ends = this.#ends.get(select);
+    if (ends === undefined) return undefined;
+    const field = newField('subquery', ends.type);
+    const [left, right] = operands(field);
+    // Other values may be equal in one order, and differ in another.
+    if (isVolatile(left) || ![left, right].every((one) => isNumber(one) || isTime(one)))
+      return undefined;
+    const compared = (op: string, value: TagValue): Expr => {
+      const inline = exprs.inliner([{ field, expr: exprs.constant(value, ends.type) }]);
+      return exprs.call(op, [left, inline(right)]);
+    };
+    const found = exprs.and([compared('>=', ends.least), compared('<=', ends.greatest), mark])!;
+    // Beside a NULL, a value that is not found gives NULL.
+    return ends.hasNull ? exprs.or([found, exprs.constant(null, BOOL)]) : found;
   }
 
   /** A condition with the values of its scalar subqueries. */

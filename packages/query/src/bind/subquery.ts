@@ -2,10 +2,11 @@
 import { invalidOperation } from '@tdnode/common';
 import type { Expression, InSubquery, Subquery } from '@tdnode/sql';
 import { findFunction } from '../functions/table.ts';
-import { conjunctsOf, newField } from '../logical/expr.ts';
+import { conjunctsOf, fieldsIn, newField } from '../logical/expr.ts';
 import type { Expr, Exprs, Field } from '../logical/expr.ts';
 import { aggregated, joined, limited } from '../logical/nodes.ts';
 import type { LogicalNode } from '../logical/nodes.ts';
+import { fieldsOf } from '../logical/properties.ts';
 import { BOOL, NULL } from '../scalar/value-types.ts';
 import type { BindContext, BoundQuery, OnlyRow, Site } from './context.ts';
 import { comparable } from './conversions.ts';
@@ -15,85 +16,130 @@ import { bindExpression } from './expression.ts';
 import type { Scope } from './scope.ts';
 import { conjunctsIn, fieldsOfRow } from './syntax.ts';
 
+/** A subquery in an expression. */
+export interface BoundSubquery {
+  readonly value: Expr;
+  /** Adds the fields of the value to the rows; undefined if the value needs none. */
+  readonly join: ((rows: LogicalNode) => LogicalNode) | undefined;
+  /** The conditions and tests by which it depends on the rows. */
+  readonly ties: readonly Expr[];
+}
+
+/** How the rows that a subquery is joined to differ from the input of their select. */
+interface Stage {
+  /** Restates an expression over the select's input in terms of these rows. */
+  readonly lift: (expr: Expr) => Expr;
+  /** The condition that filters them. */
+  readonly where: Expression | undefined;
+}
+
+const INPUT_ROWS: Stage = { lift: (expr) => expr, where: undefined };
+
 /** The subqueries of one stage of a select: before its aggregate, or after it. */
 export class Subqueries {
-  /** The conditions and tests by which they depend on this stage's rows. */
-  readonly ties: Expr[] = [];
-  readonly #lift: (expr: Expr) => Expr;
-  readonly #where: Expression | undefined;
-  readonly #values = new Map<Expression, Expr>();
-  #joins: ((left: LogicalNode) => LogicalNode)[] = [];
+  readonly #stage: Stage;
+  readonly #bound = new Map<Expression, BoundSubquery>();
+  #pending: BoundSubquery[] = [];
 
-  /** `lift` restates an expression over the select's input in terms of this stage's rows. */
-  constructor(lift: (expr: Expr) => Expr = (expr) => expr, where?: Expression) {
-    this.#where = where;
-    this.#lift = lift;
+  constructor(lift: Stage['lift'], where?: Expression) {
+    this.#stage = { lift, where };
+  }
+
+  /** The conditions and tests by which they depend on this stage's rows. */
+  get ties(): Expr[] {
+    return [...this.#bound.values()].flatMap(({ ties }) => ties);
   }
 
   /** The value of a subquery that is already bound. */
   known(expression: Expression): Expr | undefined {
-    return this.#values.get(expression);
+    return this.#bound.get(expression)?.value;
   }
 
   bind(expression: Subquery | InSubquery, site: Site): Expr {
-    let value = this.#values.get(expression);
-    if (value === undefined) this.#values.set(expression, (value = this.#bind(expression, site)));
-    return value;
+    const known = this.known(expression);
+    if (known !== undefined) return known;
+    const subquery = bindSubquery(expression, site, this.#stage);
+    this.#bound.set(expression, subquery);
+    this.#pending.push(subquery);
+    return subquery.value;
   }
 
   /** Returns a function that joins an input to the subqueries bound since the last call. */
   pending(): (input: LogicalNode) => LogicalNode {
-    const joins = this.#joins;
-    this.#joins = [];
-    return (input) => joins.reduce<LogicalNode>((left, join) => join(left), input);
+    const subqueries = this.#pending;
+    this.#pending = [];
+    return (input) => subqueries.reduce((rows, { join }) => join?.(rows) ?? rows, input);
   }
 
-  #bind(expression: Subquery | InSubquery, site: Site): Expr {
-    const { context, scope } = site;
-    const { exprs } = context;
-    const known = knownValueOf(expression, site);
-    if (known !== undefined) return known;
-    const query = bindQueryOf(expression, scope, context);
-    const condition = exprs.and(query.correlation.map(this.#lift));
-    this.ties.push(...query.correlation);
-    const { onlyRow } = query;
-    if (onlyRow !== undefined) {
-      this.#joins.push((left) => onlyRow.join(left, condition));
-      if (expression.kind === 'exists') return onlyRow.exists;
-      onlyColumn(query);
-      return valueOfRow(expression, onlyRow, site);
+  /** Joins `narrow`, which has only some fields of `input`, to the subqueries that need no others. */
+  joinedTo(narrow: LogicalNode, input: LogicalNode): LogicalNode {
+    let [some, all] = [narrow, input];
+    for (const { join, ties } of this.#bound.values()) {
+      if (join === undefined) continue;
+      const present = new Set(fieldsOf(some));
+      const absent = new Set(fieldsOf(all).filter((field) => !present.has(field)));
+      if (!fieldsIn(ties).some((field) => absent.has(field))) some = join(some);
+      all = join(all);
     }
-    if (expression.kind === 'subquery') return this.#bindScalar(query, condition, site);
-    if (query.isDependent) throw unsupportedCorrelation();
-    const test =
-      expression.kind === 'inSubquery' ? this.#lift(testOf(expression, query, site)) : undefined;
-    if (test !== undefined) this.ties.push(test);
-    const right = condition === undefined ? decidingRows(expression, query, exprs) : query.node;
-    // Where NULL counts as false, the fields of a row value can be keys of the join.
-    const hasKeys =
-      expression.kind === 'inSubquery' &&
-      fieldsOfRow(expression.operand) !== undefined &&
-      conjunctsIn(this.#where).includes(expression);
-    const on = hasKeys ? exprs.and([...conjunctsOf(condition), test!]) : condition;
-    const mark = { field: newField('exists', BOOL), test: hasKeys ? undefined : test };
-    this.#joins.push((left) => ({ ...joined('mark', left, right, on), mark }));
-    return mark.field;
+    return some;
   }
+}
 
-  #bindScalar(query: BoundQuery, condition: Expr | undefined, { context: { exprs } }: Site): Expr {
-    const value = onlyColumn(query);
-    const { node } = query;
-    if (query.isDependent) {
-      const dependent = dependentJoin(node, value, condition, exprs);
-      this.#joins.push(dependent.join);
-      return dependent.value;
-    }
-    const literal = literalOf(query);
-    if (literal !== undefined) return literal;
-    const right = condition === undefined ? firstRows(node, 2) : node;
-    this.#joins.push((left) => joined('single', left, right, condition));
-    return value;
+/** Throws TaosError. */
+export function bindSubquery(
+  expression: Subquery | InSubquery,
+  site: Site,
+  { lift, where }: Stage = INPUT_ROWS,
+): BoundSubquery {
+  const { context, scope } = site;
+  const { exprs, subqueryValues } = context;
+  const known = subqueryValues?.bind(expression, comparisonOf(expression, site), exprs);
+  if (known !== undefined) return { value: known, join: undefined, ties: [] };
+  const query = bindQueryOf(expression, scope, context);
+  const condition = exprs.and(query.correlation.map(lift));
+  const { onlyRow, correlation: ties } = query;
+  if (onlyRow !== undefined) {
+    if (expression.kind !== 'exists') onlyColumn(query);
+    const value =
+      expression.kind === 'exists' ? onlyRow.exists : valueOfRow(expression, onlyRow, site);
+    return { value, join: (rows) => onlyRow.join(rows, condition), ties };
   }
+  if (expression.kind === 'subquery') return { ...bindScalar(query, condition, exprs), ties };
+  if (query.isDependent) throw unsupportedCorrelation();
+  const test = expression.kind === 'inSubquery' ? lift(testOf(expression, query, site)) : undefined;
+  const right = condition === undefined ? decidingRows(expression, query, exprs) : query.node;
+  // Where NULL counts as false, the fields of a row value can be keys of the join.
+  const hasKeys =
+    expression.kind === 'inSubquery' &&
+    fieldsOfRow(expression.operand) !== undefined &&
+    conjunctsIn(where).includes(expression);
+  const on = hasKeys ? exprs.and([...conjunctsOf(condition), test!]) : condition;
+  const mark = { field: newField('exists', BOOL), test: hasKeys ? undefined : test };
+  const bounded = subqueryValues?.withEnds(
+    expression,
+    mark.field,
+    comparisonOf(expression, site),
+    exprs,
+  );
+  return {
+    value: bounded ?? mark.field,
+    join: (rows) => ({ ...joined('mark', rows, right, on), mark }),
+    ties: test === undefined ? ties : [...ties, test],
+  };
+}
+
+function bindScalar(
+  query: BoundQuery,
+  condition: Expr | undefined,
+  exprs: Exprs,
+): Omit<BoundSubquery, 'ties'> {
+  const value = onlyColumn(query);
+  const { node } = query;
+  if (query.isDependent) return dependentJoin(node, value, condition, exprs);
+  const literal = literalOf(query);
+  if (literal !== undefined) return { value: literal, join: undefined };
+  const right = condition === undefined ? firstRows(node, 2) : node;
+  return { value, join: (rows) => joined('single', rows, right, condition) };
 }
 
 /** Binds the select of a subquery, whose `where` may use the names of `outer`. */
@@ -106,24 +152,12 @@ export function bindQueryOf(
   return context.bindQuery(select, outer, ofStars);
 }
 
-/** The value of a subquery where no join can add it; undefined unless it is known at planning. */
-export function constantOfSubquery(
+/** Returns a function that gives both sides of the comparison of `in`, for a value of its subquery. */
+export function comparisonOf(
   expression: Subquery | InSubquery,
   site: Site,
-): Expr | undefined {
-  const known = knownValueOf(expression, site);
-  if (known !== undefined || expression.kind !== 'subquery') return known;
-  return literalOf(site.context.bindQuery(expression.select, site.scope));
-}
-
-/** The value of a subquery that has been run before planning; undefined for any other. */
-function knownValueOf(expression: Subquery | InSubquery, site: Site): Expr | undefined {
-  const { exprs, subqueryValues } = site.context;
-  return subqueryValues?.bind(
-    expression,
-    (value) => operandsOf(expression as InSubquery, value, site),
-    exprs,
-  );
+): (value: Expr) => readonly [Expr, Expr] {
+  return (value) => operandsOf(expression as InSubquery, value, site);
 }
 
 /** The comparison of the operand with one row of the subquery. */
@@ -189,9 +223,10 @@ export function decidingRows(
 
 function valueOfRow(
   expression: Subquery | InSubquery,
-  { value, exists }: OnlyRow,
+  { values, exists }: OnlyRow,
   site: Site,
 ): Expr {
+  const value = values[0]!;
   const { exprs } = site.context;
   const [result, otherwise] =
     expression.kind === 'inSubquery'

@@ -42,6 +42,15 @@ export function hasAggregate(expression: Expression): boolean {
   return someExpression(expression, (part) => definitionOf(part) !== undefined);
 }
 
+/** Whether all joins of a `from` clause are plain inner ones, so that `on` and `where` mean the same. */
+export function areInnerJoins(from: SelectBranch['from']): boolean {
+  return from.every(
+    ({ join }) =>
+      join === undefined ||
+      (join.mode === undefined && (join.side === 'inner' || join.side === 'cross')),
+  );
+}
+
 export function mentionsColumns(expression: Expression): boolean {
   return someExpression(expression, isColumnOrStar);
 }

@@ -15,9 +15,6 @@ export interface TimeSplit extends TimeRange {
 const UNBOUNDED: TimeBounds = { ...ALL_TIME, isExact: false };
 const NEVER: TimeBounds = { from: MAX_TIME, to: MIN_TIME, isExact: false };
 
-/** The longest `in` list over a function of the time that is solved, item by item. */
-const MAX_SOLVED_ITEMS = 32;
-
 /** Solved inequalities, since the binder, the rules and the scan each ask for them. */
 const solved = new WeakMap<Expr, TimeBounds>();
 
@@ -125,6 +122,30 @@ function rangeUnder(
   return { from, to };
 }
 
+/** Whether the values of a function of the time come round again. */
+function repeats(expr: Expr): boolean {
+  return expr.kind === 'call' && (isPeriodic(expr) || expr.args.some(repeats));
+}
+
+/** The items of a list that decide its bounds under a monotonic function: of numbers, the least and the greatest. */
+function outermost(items: readonly Expr[]): readonly Expr[] {
+  let ends: [least: NumberItem, greatest: NumberItem] | undefined;
+  for (const item of items) {
+    if (item.kind !== 'constant' || item.value instanceof Uint8Array) return items;
+    if (item.value === null) continue;
+    const own = { item, value: item.value };
+    ends ??= [own, own];
+    if (own.value < ends[0].value) ends[0] = own;
+    if (own.value > ends[1].value) ends[1] = own;
+  }
+  return ends?.map(({ item }) => item) ?? [];
+}
+
+interface NumberItem {
+  readonly item: Expr;
+  readonly value: number | bigint;
+}
+
 function hull(a: TimeRange, b: TimeRange): TimeBounds {
   return { from: Math.min(a.from, b.from), to: Math.max(a.to, b.to), isExact: false };
 }
@@ -148,6 +169,7 @@ class Solver {
   }
 
   boundsOf(condition: Expr, isNegated: boolean): TimeBounds {
+    if (condition.kind === 'constant' && condition.value === null) return NEVER;
     if (condition.kind !== 'call') return UNBOUNDED;
     const { name, args } = condition;
     if (name === 'not') return this.boundsOf(args[0]!, !isNegated);
@@ -203,9 +225,8 @@ class Solver {
 
   #ofList(operand: Expr, items: readonly Expr[]): TimeBounds {
     if (!this.#reads(operand)) return UNBOUNDED;
-    if (!this.#times.includes(operand) && items.length > MAX_SOLVED_ITEMS) return UNBOUNDED;
     let bounds = NEVER;
-    for (const item of items) {
+    for (const item of repeats(operand) ? items : outermost(items)) {
       const own = this.#ofItem(operand, item);
       if (own === UNBOUNDED) return own;
       bounds = items.length === 1 ? own : hull(bounds, own);

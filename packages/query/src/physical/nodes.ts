@@ -33,7 +33,7 @@ export interface QueryPlan {
   readonly memoryBudgetBytes: number;
   /** Another where clause, or another run, changes only the scan's filter and the range of a fill. */
   readonly isReusable?: true;
-  /** The planner has asked for its result, and cannot do without it. */
+  /** The planner has asked for its result, on which the meaning of the statement may depend. */
   readonly isRequired?: true;
 }
 

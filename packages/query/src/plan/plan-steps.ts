@@ -9,8 +9,8 @@ export type ResultRows = readonly (readonly TagValue[])[];
 
 /**
  * Yields the plans to run, which may be none, and resumes with their results. A result is undefined
- * if it is too large, or if the caller runs no plans. Planning then does without it, unless the plan
- * `isRequired`.
+ * if it is too large, or if the caller runs no plans. Planning then does without it, though it may
+ * have to refuse the statement if the plan `isRequired`.
  */
 export type PlanSteps<Result> = Generator<
   readonly QueryPlan[],

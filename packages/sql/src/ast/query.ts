@@ -145,6 +145,8 @@ export interface FromSelect extends Span {
   readonly db?: string;
   /** New names for its first columns. */
   readonly columns?: readonly string[];
+  /** `lateral`: its `where` may use the columns of the items before it. */
+  readonly isLateral?: true;
   readonly join?: JoinClause;
 }
 

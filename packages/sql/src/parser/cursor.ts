@@ -106,6 +106,8 @@ export class Cursor {
   selects = 0;
   /** The number of pivots consumed so far. */
   pivots = 0;
+  /** The statement's words that precede a dot, once `isUsedAsQualifier` has needed them. */
+  qualifiers: ReadonlySet<string> | undefined;
   /** The common table expressions in scope; a later one hides an earlier one of the same name. */
   commonTables: readonly CommonTable[] = [];
   /** Characters that references to common table expressions have added to the statement. */

@@ -8,7 +8,7 @@ import { skipFunctionSchema } from '../postgres/expression.ts';
 import type { CommonTable, Cursor } from './cursor.ts';
 import { parseExpression } from './expression.ts';
 import { atFetch } from './limit.ts';
-import { atEnclosedJoin, atPivot } from './lookahead.ts';
+import { atEnclosedJoin, atLateral, atPivot, isUsedAsQualifier } from './lookahead.ts';
 import { parseName, parseSigned, parseReadTableName } from './name.ts';
 import { parsePivot } from './pivot.ts';
 import { atWindow } from './windows.ts';
@@ -92,12 +92,27 @@ function parseEnclosed(cursor: Cursor): ast.FromItem[] {
 
 const SIDES = ['inner', 'left', 'right', 'full', 'cross'] as const;
 const MODES = ['semi', 'anti', 'asof', 'window'] as const;
+/** The modes that may also precede the side, or stand without one. */
+const EARLY_MODES = ['semi', 'anti', 'asof'] as const;
+
+/** Words with which other databases begin a join. Read as aliases, they would give an inner join. */
+const FOREIGN_JOINS: ReadonlyMap<string, string> = new Map([
+  ['outer', 'write left, right or full before outer join'],
+  ['any', 'for one match per row, write left semi join'],
+  ['natural', 'name the common columns with join … using (columns)'],
+]);
 
 function atJoin(cursor: Cursor): boolean {
   if (cursor.atKeyword('join')) return true;
   if (cursor.atWord('asof')) return ['join', 'left'].includes(cursor.peek().word);
+  if (cursor.atKeyword('semi') || cursor.atWord('anti')) return beginsJoin(cursor);
   if (!SIDES.some((side) => cursor.atWord(side))) return false;
   return ['join', 'outer', ...MODES].includes(cursor.peek().word);
+}
+
+/** Whether the current word belongs to the join that follows it. It is an alias if it qualifies any name. */
+function beginsJoin(cursor: Cursor): boolean {
+  return ['join', ...SIDES].includes(cursor.peek().word) && !isUsedAsQualifier(cursor);
 }
 
 function takeOneOf<T extends string>(cursor: Cursor, words: readonly T[]): T | undefined {
@@ -108,14 +123,16 @@ function takeOneOf<T extends string>(cursor: Cursor, words: readonly T[]): T | u
 }
 
 /**
- * joinType ::= 'asof'? ('inner' | 'left' | 'right' | 'full' | 'cross')? ('outer' | 'semi' | 'anti'
- * | 'asof' | 'window')? joinCondition ::= ('on' expression | 'using' names)? ('window_offset' '('
- * offset ',' offset ')')? ('jlimit' signed)?
+ * joinType ::= ('semi' | 'anti' | 'asof')? side? ('outer' | 'semi' | 'anti' | 'asof' | 'window')?
+ *
+ * joinCondition ::= ('on' expression | 'using' names)? ('window_offset' '(' offset ',' offset ')')?
+ * ('jlimit' signed)?
  */
 function parseJoin(cursor: Cursor): ast.FromItem[] {
   const { start } = cursor;
-  const early = takeOneOf(cursor, ['asof']);
-  const side = takeOneOf(cursor, SIDES) ?? 'inner';
+  const early = takeOneOf(cursor, EARLY_MODES);
+  const side =
+    takeOneOf(cursor, SIDES) ?? (early === 'semi' || early === 'anti' ? 'left' : 'inner');
   const mode = early ?? takeOneOf(cursor, MODES);
   if (mode === undefined && side !== 'inner' && side !== 'cross') takeOneOf(cursor, ['outer']);
   cursor.expectKeyword('join');
@@ -141,13 +158,10 @@ function parseJoin(cursor: Cursor): ast.FromItem[] {
   return items.with(0, { ...items[0]!, join });
 }
 
-/** source ::= tableName alias? | ('(' query ')' | call) (alias names?)? — `f(x) a` is `(select f(x) a) a` */
+/** source ::= tableName alias? | 'lateral'? ('(' query ')' | call) (alias names?)? — `f(x) a` is `(select f(x) a) a` */
 function parseSource(cursor: Cursor): ast.FromItem {
-  if (cursor.atClause('lateral'))
-    throw invalidOperation(
-      'lateral joins are not supported',
-      'use an asof join, a window function, or a correlated subquery in the select list',
-    );
+  const isLateral = atLateral(cursor);
+  if (isLateral) cursor.next();
   const call = cursor.postgres && parseTableFunction(cursor);
   if (call !== undefined || cursor.kind === TokenKind.LEFT_PAREN) {
     const { start } = call ?? cursor;
@@ -156,7 +170,16 @@ function parseSource(cursor: Cursor): ast.FromItem {
     const select = query ?? selectOfRows([alias!], [[call!]], call!);
     const hasNames = alias !== undefined && cursor.kind === TokenKind.LEFT_PAREN;
     const names = hasNames ? { columns: cursor.listInParens(parseName) } : {};
-    return { kind: 'subquery', select, alias, ...names, start, end: cursor.previousEnd };
+    const lateral = isLateral && { isLateral };
+    return {
+      kind: 'subquery',
+      select,
+      alias,
+      ...names,
+      ...lateral,
+      start,
+      end: cursor.previousEnd,
+    };
   }
   const { db, name, start } = parseReadTableName(cursor);
   const alias = parseAlias(cursor);
@@ -195,7 +218,12 @@ function countInlined(cursor: Cursor, { name, length, depth }: CommonTable): voi
 /** alias ::= 'as'? name — an unreserved word that begins a clause is not an alias */
 function parseAlias(cursor: Cursor): string | undefined {
   if (cursor.optionalKeyword('as')) return parseName(cursor, 'an alias');
-  return cursor.atName() && !atClause(cursor) ? parseName(cursor) : undefined;
+  if (!cursor.atName() || atClause(cursor)) return undefined;
+  const word = cursor.text().toLowerCase();
+  const remedy = FOREIGN_JOINS.get(word);
+  if (remedy !== undefined && beginsJoin(cursor))
+    throw invalidOperation(`${word} joins are not supported`, remedy, cursor.start);
+  return parseName(cursor);
 }
 
 function atClause(cursor: Cursor): boolean {

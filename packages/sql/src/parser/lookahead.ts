@@ -83,6 +83,32 @@ export function atEnclosedJoin(cursor: Cursor): boolean {
   return false;
 }
 
+/** Whether `lateral` precedes a subquery or, in PostgreSQL's syntax, a function. Otherwise it names a table. */
+export function atLateral(cursor: Cursor): boolean {
+  if (!cursor.atWord('lateral')) return false;
+  const lexer = cursor.forkLexer();
+  lexer.advance();
+  if (cursor.postgres !== undefined && lexer.kind === TokenKind.ID) lexer.advance();
+  return lexer.kind === TokenKind.LEFT_PAREN;
+}
+
+/** Whether the current word precedes a dot anywhere in the statement, as an alias in use does. */
+export function isUsedAsQualifier(cursor: Cursor): boolean {
+  cursor.qualifiers ??= qualifiersOf(cursor.forkLexer());
+  return cursor.qualifiers.has(cursor.text().toLowerCase());
+}
+
+function qualifiersOf(lexer: Lexer): Set<string> {
+  const words = new Set<string>();
+  lexer.end = 0;
+  for (lexer.advance(); lexer.kind !== TokenKind.END;) {
+    const word = wordOf(lexer);
+    lexer.advance();
+    if (lexer.kind === TokenKind.DOT) words.add(word);
+  }
+  return words;
+}
+
 /** Whether a pivot begins here. Unlike the alias `pivot (a, b)`, it has more than names in its parentheses. */
 export function atPivot(cursor: Cursor): boolean {
   if (!cursor.atClause('pivot')) return false;

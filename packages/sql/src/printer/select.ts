@@ -110,6 +110,7 @@ function printFrom(items: readonly ast.FromItem[], print: Print): string {
 
 function printSource(item: ast.FromItem, print: Print): string {
   return joined([
+    item.kind === 'subquery' && item.isLateral === true && 'lateral',
     item.kind === 'table' ? printTableName(item) : printNested(item.select, print),
     item.alias !== undefined && `as ${printName(item.alias)}`,
     item.kind === 'subquery' && item.columns && printNames(item.columns),

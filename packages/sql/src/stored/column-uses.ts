@@ -91,7 +91,10 @@ class Resolver<Column> {
       if (branch.pivot?.keys.length === 0)
         this.uses.push(findIn(this.#sourcesOf(branch.from, undefined), ALL));
       for (const [at, item] of branch.from.entries()) {
-        if (item.kind === 'subquery') this.visit(item.select, outer, item.columns !== undefined);
+        if (item.kind === 'subquery') {
+          const before = item.isLateral ? [{ ...branch, from: branch.from.slice(0, at) }] : [];
+          this.visit(item.select, [...before, ...outer], item.columns !== undefined);
+        }
         const joined = branch.from.slice(0, at + (item.join?.sources ?? 1));
         for (const name of item.join?.using ?? [])
           this.uses.push(findIn(this.#sourcesOf(joined, undefined), name));

@@ -1,0 +1,209 @@
+/**
+ * Which right row is the nearest in an asof join. Its conditions say so, or else it is the latest
+ * one at or before the left row.
+ */
+import { invalidOperation, SqlType, ticksOfStored, ticksPerSecond } from '@tdnode/common';
+import { comparisonInTicks, lengthInTicks } from '../logical/differences.ts';
+import { fieldsIn, readsOnly, type Expr, type Exprs, type Field } from '../logical/expr.ts';
+import { MIRRORED } from '../logical/ranges.ts';
+import { splitByTime } from '../logical/time-range.ts';
+import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
+import type { AsofOperator } from '../types/time-match.ts';
+
+/** A time of each side of a join. */
+interface Times {
+  readonly left: Expr;
+  readonly right: Expr;
+}
+
+/** A comparison of a left and a right time, as `left op right`. */
+export interface TimeComparison extends Times {
+  /** The condition that says just this; undefined if it is only implied. */
+  readonly condition: Expr | undefined;
+  readonly op: AsofOperator;
+}
+
+/**
+ * The right rows that a condition allows: only earlier ones, only later ones, all up to a fixed age,
+ * or those of the same time. `unknown` stands for all else.
+ */
+type Reach = 'earlier' | 'later' | 'age' | 'same' | 'unknown';
+
+/** Two left times at which a condition is solved. No unit of the calendar begins at either. */
+const SAMPLE_SECONDS = [Date.UTC(2001, 1, 7, 10, 17, 23), Date.UTC(2019, 6, 20, 21, 43, 52)].map(
+  (ms) => BigInt(ms / 1000),
+);
+
+/**
+ * The comparison that says which rows are the nearest, whatever the order of the conditions: an
+ * inequality before an equality, of columns before expressions, of the tables' times before other
+ * columns, and a written one before an implied one. Throws TaosError if that leaves several which
+ * choose different rows.
+ */
+export function nearestBy(
+  conditions: readonly Expr[],
+  rightFields: ReadonlySet<Field>,
+  tableTimes: readonly Expr[],
+  exprs: Exprs,
+): TimeComparison | undefined {
+  const written = comparisonsIn(conditions, rightFields);
+  const implied = conditions
+    .filter((one) => !written.some(({ condition }) => condition === one))
+    .flatMap((one) => impliedBy(one, rightFields, exprs) ?? []);
+  // An equality of other timestamps, such as two dates of installation, is a key like any other.
+  const isKey = ({ left, right, op }: TimeComparison): boolean =>
+    op === '=' &&
+    !tableTimes.some((time) => time === left || time === right) &&
+    !fieldsIn([left, right]).some((field) => tableTimes.includes(field));
+  const comparisons = [...written.filter((one) => !isKey(one)), ...implied];
+  const rankOf = ({ left, right, op, condition }: TimeComparison): number =>
+    [left, right].reduce(
+      (rank, time) => rank + (time.kind === 'field' ? 3 : 0) + (tableTimes.includes(time) ? 1 : 0),
+      (op === '=' ? 0 : 10) + (condition === undefined ? 0 : 0.5),
+    );
+  const top = Math.max(...comparisons.map(rankOf));
+  const [best, ...others] = comparisons.filter((one) => rankOf(one) === top);
+  if (best === undefined || best.op === '=') return best;
+  if (others.every(({ op, right }) => op[0] === best.op[0] && right === best.right)) return best;
+  const lagging = [best, ...others].find(isOneSided);
+  if (lagging !== undefined && others.every(({ right }) => right === best.right)) return lagging;
+  throw ambiguousDirection();
+}
+
+/**
+ * For a join whose conditions give no direction. Throws TaosError if one of them compares its times
+ * in a way that may be meant to allow later rows, as `abs(a.ts - b.ts) < 5s` does.
+ */
+export function requireBackwards(conditions: readonly Expr[], times: Times, exprs: Exprs): void {
+  const [left, right] = [new Set(fieldsIn([times.left])), new Set(fieldsIn([times.right]))];
+  const reads = (expr: Expr, time: ReadonlySet<Field>): boolean =>
+    fieldsIn([expr]).some((field) => time.has(field));
+  const readsBoth = (expr: Expr): boolean => reads(expr, left) && reads(expr, right);
+  // As `hour(a.ts) = hour(b.ts)` does, these only group the rows.
+  const isKey = (one: Expr): boolean =>
+    one.kind === 'call' && (one.name === '=' || one.name === '<>') && !one.args.some(readsBoth);
+  for (const condition of conditions.filter((one) => readsBoth(one) && !isKey(one))) {
+    const reach = fieldsIn([condition]).length === 2 ? reachOf(condition, times, exprs) : 'unknown';
+    if (reach !== 'age' && reach !== 'same') throw ambiguousDirection();
+  }
+}
+
+function ambiguousDirection(): Error {
+  return invalidOperation(
+    'ambiguous time',
+    'an asof join needs one comparison of two plain times that says which row is the nearest, as b.ts <= a.ts does in: b.ts <= a.ts and b.ts > a.ts - 1h',
+  );
+}
+
+/** The conditions that compare a timestamp of each side. */
+export function comparisonsIn(
+  conditions: readonly Expr[],
+  rightFields: ReadonlySet<Field>,
+): TimeComparison[] {
+  const isRight = (expr: Expr): boolean => expr.kind !== 'constant' && readsOnly(expr, rightFields);
+  const isLeft = (expr: Expr): boolean =>
+    expr.kind !== 'constant' && !fieldsIn([expr]).some((field) => rightFields.has(field));
+  return conditions.flatMap((condition) => {
+    if (condition.kind !== 'call' || !MIRRORED.has(condition.name) || condition.name === '<>')
+      return [];
+    const [a, b] = condition.args as readonly [Expr, Expr];
+    if (a.type !== SqlType.TIMESTAMP) return [];
+    if (isLeft(a) && isRight(b))
+      return [{ condition, left: a, right: b, op: condition.name as AsofOperator }];
+    return isRight(a) && isLeft(b)
+      ? [{ condition, left: b, right: a, op: MIRRORED.get(condition.name) as AsofOperator }]
+      : [];
+  });
+}
+
+/** The direction that a condition such as `b.ts - a.ts >= 0` gives, if it reads only a time of each side. */
+function impliedBy(
+  condition: Expr,
+  rightFields: ReadonlySet<Field>,
+  exprs: Exprs,
+): TimeComparison | undefined {
+  const fields = fieldsIn([condition]);
+  if (fields.length !== 2 || fields.some(({ type }) => type !== SqlType.TIMESTAMP))
+    return undefined;
+  const left = fields.find((field) => !rightFields.has(field));
+  const right = fields.find((field) => rightFields.has(field));
+  if (left === undefined || right === undefined) return undefined;
+  const reach = reachOf(condition, { left, right }, exprs);
+  if (reach !== 'earlier' && reach !== 'later') return undefined;
+  return { condition: undefined, left, right, op: reach === 'earlier' ? '>=' : '<=' };
+}
+
+/**
+ * Solves a condition for the right time, with samples in place of the left one. The lower bound is
+ * taken at the start of a second and the upper one at its end, so that a comparison of whole seconds
+ * has a direction too.
+ */
+function reachOf(condition: Expr, times: Times, exprs: Exprs): Reach {
+  const perSecond = BigInt(ticksPerSecond(exprs.precision));
+  const inTicks = exprs.mapper((part) =>
+    part.kind === 'call'
+      ? (comparisonInTicks(part, exprs) ?? lengthInTicks(part, exprs))
+      : undefined,
+  )(condition);
+  const samples = SAMPLE_SECONDS.map((second) => {
+    const atStart = distancesAt(second * perSecond, inTicks, times, exprs);
+    const atEnd = distancesAt((second + 1n) * perSecond - 1n, inTicks, times, exprs);
+    return { least: atStart.least, greatest: atEnd.greatest, isExact: atStart.isExact };
+  });
+  const isLater = samples.every(({ least }) => least >= 0);
+  const isEarlier = samples.every(({ greatest }) => greatest <= 0);
+  if (isLater && isEarlier) return 'same';
+  if (isLater || isEarlier) return isLater ? 'later' : 'earlier';
+  const isAge = samples.every(
+    ({ least, greatest, isExact }) =>
+      isExact && greatest === Infinity && least === samples[0]!.least,
+  );
+  return isAge ? 'age' : 'unknown';
+}
+
+/** The bounds that a condition sets to `right - left` in ticks, if the left time is `ticks`. */
+function distancesAt(
+  ticks: bigint,
+  condition: Expr,
+  { left, right }: Times,
+  exprs: Exprs,
+): { readonly least: number; readonly greatest: number; readonly isExact: boolean } {
+  const isWide = exprs.precision === 'ns';
+  const sample = exprs.constant(isWide ? ticks : Number(ticks), left);
+  const ofRight = exprs.mapper((part) => (part === left ? sample : undefined))(condition);
+  const { from, to, rest } = splitByTime([ofRight], [right], exprs);
+  const distanceTo = (time: number): number => {
+    if (time === MIN_TIME || time === MAX_TIME) return time === MIN_TIME ? -Infinity : Infinity;
+    return Number((isWide ? ticksOfStored(time) : BigInt(time)) - ticks);
+  };
+  return { least: distanceTo(from), greatest: distanceTo(to), isExact: rest.length === 0 };
+}
+
+/** Whether a comparison, such as `b.ts <= a.ts - 1h`, allows only earlier rows or only later ones. */
+function isOneSided({ condition, left, right, op }: TimeComparison): boolean {
+  if (condition === undefined) return true;
+  const [later, earlier] = fieldsIn(op.startsWith('>') ? [right, left] : [left, right]);
+  return earlier !== undefined && (toleranceOf(condition, later!, earlier) ?? Infinity) <= 0;
+}
+
+/** The greatest `later - earlier` that a condition allows; undefined if it is another kind of condition. */
+export function toleranceOf(condition: Expr, later: Expr, earlier: Expr): number | undefined {
+  if (condition.kind !== 'call' || !/^[<>]=?$/u.test(condition.name)) return undefined;
+  // The condition as a sum that is below 0, or at most 0.
+  const sum = { later: 0, earlier: 0, ticks: 0 };
+  const add = (term: Expr, sign: number): boolean => {
+    if (term === later) sum.later += sign;
+    else if (term === earlier) sum.earlier += sign;
+    else if (term.kind === 'constant' && typeof term.value === 'number')
+      sum.ticks += sign * term.value;
+    else if (term.kind !== 'call' || !/^(?:integer )?[+-]$/u.test(term.name)) return false;
+    else
+      return add(term.args[0]!, sign) && add(term.args[1]!, term.name.endsWith('-') ? -sign : sign);
+    return true;
+  };
+  const sign = condition.name.startsWith('<') ? 1 : -1;
+  const isSum = add(condition.args[0]!, sign) && add(condition.args[1]!, -sign);
+  if (!isSum || sum.later !== 1 || sum.earlier !== -1 || !Number.isSafeInteger(sum.ticks))
+    return undefined;
+  return (condition.name.endsWith('=') ? 0 : -1) - sum.ticks;
+}

@@ -1,0 +1,107 @@
+/**
+ * Lateral subqueries that are evaluated for each left row. Most need none of this: one that is tied
+ * to the left side by equalities has its limit or its groups per key, and is joined on those keys.
+ */
+import { invalidOperation } from '@tdnode/common';
+import type { Expr, Exprs, Named } from '../logical/expr.ts';
+import { filtered, type LimitNode, type LogicalNode } from '../logical/nodes.ts';
+import { fieldsOf } from '../logical/properties.ts';
+import { comparisonsIn } from './asof-direction.ts';
+import type { BindContext, BoundQuery } from './context.ts';
+import { dependentRows, onlyIf, unsupportedCorrelation } from './dependent-join.ts';
+import type { DependentRows } from './dependent-join.ts';
+import { bindJoinCondition, type WrittenJoin } from './join-condition.ts';
+import { joinNear, MAX_MATCHES } from './time-join.ts';
+
+/** The rows of the subquery beside each left row, and its columns as expressions over them. */
+interface RowsOfLateral extends DependentRows {
+  readonly outputs: readonly Named[];
+}
+
+/** Whether a correlated subquery cannot simply be joined on its conditions. */
+export function isPerRow({ onlyRow, isDependent }: BoundQuery): boolean {
+  return onlyRow !== undefined || isDependent === true;
+}
+
+/** The inner or left join of such a subquery. Throws TaosError. */
+export function joinPerRow(
+  left: LogicalNode,
+  query: BoundQuery,
+  written: WrittenJoin,
+  context: BindContext,
+): LogicalNode {
+  const { exprs } = context;
+  const { clause, scope } = written;
+  const isLeft = clause.side === 'left';
+  const { join, isMatched, outputs } = rowsOf(query, isLeft, exprs);
+  const rows =
+    isLeft || isMatched === undefined ? join(left) : filtered(join(left), [isMatched], exprs);
+  const valueOf = (expr: Expr): Expr =>
+    isLeft && isMatched !== undefined ? onlyIf(isMatched, expr, exprs) : expr;
+  const node: LogicalNode = {
+    kind: 'project',
+    input: rows,
+    outputs: [
+      ...fieldsOf(left).map((field) => ({ field, expr: field })),
+      ...outputs.map(({ field, expr }) => ({ field, expr: valueOf(expr) })),
+    ],
+  };
+  // The rows are joined already, so the condition's subqueries find all columns on one side.
+  const noRows: LogicalNode = { kind: 'values', fields: [], rows: [] };
+  const bound = bindJoinCondition({ node: noRows, scope }, { node, scope }, written, context);
+  const conditions = bound.conditions.filter((one) => one !== exprs.boolean(true));
+  if (clause.mode !== undefined || (isLeft && conditions.length > 0))
+    throw invalidOperation(
+      'invalid expression',
+      'this lateral subquery takes an inner join, or a left join on true: move the condition into it',
+    );
+  return filtered(bound.right.node, conditions, exprs);
+}
+
+function rowsOf(query: BoundQuery, isLeft: boolean, exprs: Exprs): RowsOfLateral {
+  const { node, columns, correlation, onlyRow } = query;
+  const condition = exprs.and(correlation);
+  if (onlyRow !== undefined)
+    return {
+      join: (left) => onlyRow.join(left, condition),
+      isMatched: onlyRow.exists === exprs.boolean(true) ? undefined : onlyRow.exists,
+      outputs: columns.map(({ field }, i) => ({ field, expr: onlyRow.values[i]! })),
+    };
+  if (node.kind !== 'project') throw unsupportedCorrelation();
+  const { input, outputs } = node;
+  const limit = input.kind === 'limit' ? input : undefined;
+  // The row of NULLs that stands for no match would be skipped like any other.
+  if (isLeft && limit !== undefined && (limit.rows.offset > 0 || limit.rows.limit === 0))
+    throw invalidOperation(
+      'invalid expression',
+      'in a left join, this lateral subquery takes neither an offset nor limit 0',
+    );
+  const nearest = limit && nearestRows(limit, correlation, exprs);
+  return { ...(nearest ?? dependentRows(input, condition, exprs)), outputs };
+}
+
+/**
+ * `where ts <= e.ts order by ts desc limit n` is an asof join, which reads only the rows near each
+ * left row instead of pairing all. Undefined for any other order.
+ */
+function nearestRows(
+  { input: sort, rows: { limit = Infinity, offset } }: LimitNode,
+  conditions: readonly Expr[],
+  exprs: Exprs,
+): DependentRows | undefined {
+  if (sort.kind !== 'sort' || offset > 0 || limit > MAX_MATCHES) return undefined;
+  const key = sort.keys.at(-1)!;
+  // The comparison excludes NULL, so its place in the order does not matter.
+  const isNull = exprs.call('is null', [key.expr]);
+  if (!sort.keys.every((one) => one === key || one.expr === isNull)) return undefined;
+  const towards = key.descending ? '>' : '<';
+  const nearest = comparisonsIn(conditions, new Set(fieldsOf(sort.input))).find(
+    ({ right, op }) => right === key.expr && op.startsWith(towards),
+  );
+  if (nearest === undefined || key.expr.kind !== 'field') return undefined;
+  const near = { type: 'left', nearest, window: undefined, conditions, limit } as const;
+  return {
+    join: (left) => joinNear(left, sort.input, near, exprs),
+    isMatched: exprs.isNotNull(key.expr),
+  };
+}
