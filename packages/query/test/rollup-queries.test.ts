@@ -4,6 +4,7 @@ import { allFunctions } from '@tdnode/query';
 import { openWithTables, type DirectServer } from '@tdnode/testcluster';
 import { ManualClock } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { ALL_GREATEST, ALL_LEAST, withSettings } from './tuning.ts';
 
 const clock = new ManualClock();
 /** Tables `a` and `b` have a row per minute for two days from this midnight on. */
@@ -62,6 +63,17 @@ test.each([
   const plan = await planOf(sql, zone);
   expect((plan.match(/(?<=rollup )\w+/g) ?? []).join(' ')).toBe(rollups);
   if (rows !== undefined) expect(plan).toContain(` ${rows} rows decoded`);
+});
+
+test.each([
+  ['least', ALL_LEAST],
+  ['greatest', ALL_GREATEST],
+])('stored states give the results of raw rows with the %s thresholds', async (_, settings) => {
+  const rest = 'tbname, _wstart, avg(v), last(v) from m partition by tbname interval(3h)';
+  const { rows } = await server.query(`select /*+ skip_tsma() */ ${rest}`);
+  expect(rows).toHaveLength(32);
+  expect(await planOf(`select ${rest}`)).toContain('rollup hourly');
+  expect((await withSettings(settings, () => server.query(`select ${rest}`))).rows).toEqual(rows);
 });
 
 test('a cached plan sees a late row at once, and a hint', async () => {

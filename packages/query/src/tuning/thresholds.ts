@@ -9,6 +9,8 @@ import { Threshold } from './threshold.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
+/** Less than a byte of any budget. A share of 0 would leave pieces without rows. */
+const TINY_SHARE = 2 ** -40;
 
 // Subqueries and joins
 
@@ -121,8 +123,6 @@ export const FEW_CURSOR_ROWS = new Threshold(16_384, 0, Infinity);
 export const FEW_ROWS_PER_TABLE = new Threshold(256, 0, 1_000_000);
 /** A vnode sends its best rows at this size, and the coordinator discards the excess. */
 export const MAX_TOP_BYTES = new Threshold(32 * MIB, 0, Infinity);
-/** A frame with the rows of several supertables is sent at this size. */
-export const FRAME_BYTES = new Threshold(128 * KIB, 1, 16 * MIB);
 /** From this many tests of one column on, a lookup in a list is cheaper. */
 export const MIN_LIST_LENGTH = new Threshold(16, 2, 1_000_000);
 /** An `or` with fewer parts tests each table against all of them. */
@@ -227,34 +227,34 @@ export const MIN_SPILL_BYTES = new Threshold(4 * MIB, 0, Infinity);
 // The shares of a query's memory budget at which operators spill or pass on their rows
 
 /** The states of an aggregate. */
-export const SHARE_OF_SLOTS = new Threshold(3 / 4, 0, 1);
+export const SHARE_OF_SLOTS = new Threshold(3 / 4, TINY_SHARE, 1);
 /** Ordered states, before they are turned into results. */
-export const SHARE_OF_ORDERED_SLOTS = new Threshold(1 / 8, 0, 1);
+export const SHARE_OF_ORDERED_SLOTS = new Threshold(1 / 8, TINY_SHARE, 1);
 /** The rows that wait for an aggregate. The merge of their states needs the rest. */
-export const SHARE_OF_WAITING_ROWS = new Threshold(1 / 8, 0, 1);
+export const SHARE_OF_WAITING_ROWS = new Threshold(1 / 8, TINY_SHARE, 1);
 /** Rows that are arranged in partitions. Their results need memory too. */
-export const SHARE_OF_ARRANGED_ROWS = new Threshold(3 / 4, 0, 1);
+export const SHARE_OF_ARRANGED_ROWS = new Threshold(3 / 4, TINY_SHARE, 1);
 /** One run of a sort. More gains little. */
-export const SHARE_OF_SORTED_RUN = new Threshold(1 / 4, 0, 1);
+export const SHARE_OF_SORTED_RUN = new Threshold(1 / 4, TINY_SHARE, 1);
 /** One partition of a window function, beside the sort that delivers it. */
-export const SHARE_OF_PARTITION = new Threshold(1 / 2, 0, 1);
+export const SHARE_OF_PARTITION = new Threshold(1 / 2, TINY_SHARE, 1);
 /** The same, once there was no memory for the results. */
-export const SHARE_OF_SMALL_PARTITION = new Threshold(1 / 32, 0, 1);
+export const SHARE_OF_SMALL_PARTITION = new Threshold(1 / 32, TINY_SHARE, 1);
 /** One page of a partition on disk. */
-export const SHARE_OF_PAGE = new Threshold(1 / 64, 0, 1 / 8);
+export const SHARE_OF_PAGE = new Threshold(1 / 64, TINY_SHARE, 1 / 8);
 /** One of the overlapping pieces of a long partition. */
-export const SHARE_OF_WINDOW_PIECE = new Threshold(1 / 8, 0, 1);
+export const SHARE_OF_WINDOW_PIECE = new Threshold(1 / 8, TINY_SHARE, 1);
 /** All right rows of a join. */
-export const SHARE_OF_RIGHT_ROWS = new Threshold(1 / 2, 0, 1);
+export const SHARE_OF_RIGHT_ROWS = new Threshold(1 / 2, TINY_SHARE, 1);
 /** A part of the left rows of a join. */
-export const SHARE_OF_LEFT_ROWS = new Threshold(1 / 8, 0, 1);
+export const SHARE_OF_LEFT_ROWS = new Threshold(1 / 8, TINY_SHARE, 1);
 /** The right rows that are not yet sorted out for such a part. */
-export const SHARE_OF_PENDING_ROWS = new Threshold(1 / 8, 0, 1);
+export const SHARE_OF_PENDING_ROWS = new Threshold(1 / 8, TINY_SHARE, 1);
 /** The right rows that are kept for it. */
-export const SHARE_OF_KEPT_ROWS = new Threshold(1 / 16, 0, 1);
+export const SHARE_OF_KEPT_ROWS = new Threshold(1 / 16, TINY_SHARE, 1);
 /** The values of `except` or `intersect`, with room to double. */
-export const SHARE_OF_SET_VALUES = new Threshold(3 / 4, 0, 1);
+export const SHARE_OF_SET_VALUES = new Threshold(3 / 4, TINY_SHARE, 1);
 /** The rows of a pivot. The merges below it need memory too. */
-export const SHARE_OF_PIVOT_ROWS = new Threshold(1 / 4, 0, 1);
+export const SHARE_OF_PIVOT_ROWS = new Threshold(1 / 4, TINY_SHARE, 1);
 /** The groups that are filled without waiting for the others. */
-export const SHARE_OF_FILL_PIECE = new Threshold(1 / 16, 0, 1);
+export const SHARE_OF_FILL_PIECE = new Threshold(1 / 16, TINY_SHARE, 1);

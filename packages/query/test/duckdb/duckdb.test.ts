@@ -4,7 +4,7 @@
  * Case n is made from the seed n alone;
  * `TDNODE_SEED` is the first case and `TDNODE_CASES` their number.
  */
-import { DuckDBInstance, DuckDBTimestampValue, type DuckDBConnection } from '@duckdb/node-api';
+import type { DuckDBConnection, DuckDBInstance } from '@duckdb/node-api';
 import { Level } from '@tdnode/contracts';
 import { LocalCluster, type LocalDnode } from '@tdnode/testcluster';
 import { sql, isFull, NO_FAILOVER, type SqlResponse } from '@tdnode/testkit';
@@ -12,6 +12,7 @@ import { Agent, request } from 'undici';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { difference, type Row } from './compare.ts';
 import { makeDataSet, type DataSet } from './data.ts';
+import { connectTo, duckRows, isAmbiguous, mayLackMemory, openDuckDB } from './oracle.ts';
 import { makeCase, type Case, type Special } from './query.ts';
 
 const FIRST = Number(process.env['TDNODE_SEED'] ?? 0);
@@ -23,8 +24,6 @@ const AT_ONCE = 4;
 /** The cases from one split to the next, and the most times that a case is repeated during one. */
 const PER_SPLIT = 50;
 const MAX_REPEATS = 200;
-/** What does not spill, and may thus be refused for lack of memory. */
-const MUST_FIT = / over \(|median\(|string_agg|session\(|_window|\(distinct /;
 const SHOWN_FAILURES = Number(process.env['TDNODE_SHOWN'] ?? 20);
 
 const settings = {
@@ -58,16 +57,8 @@ let instance: DuckDBInstance;
 let connections: DuckDBConnection[];
 
 beforeAll(async () => {
-  instance = await DuckDBInstance.create(':memory:', {
-    threads: '1',
-    autoinstall_known_extensions: 'false',
-    autoload_known_extensions: 'false',
-    enable_external_access: 'false',
-  });
-  connections = await Promise.all(Array.from({ length: AT_ONCE }, () => instance.connect()));
-  // On so few rows, optimizing takes longer than it saves.
-  for (const duck of connections) await duck.run('pragma disable_optimizer');
-  for (const duck of connections) await duck.run('set order_by_non_integer_literal = true');
+  instance = await openDuckDB();
+  connections = await Promise.all(Array.from({ length: AT_ONCE }, () => connectTo(instance)));
   for (const cluster of [...clusters, triple, triple, splitting]) await cluster.join();
 });
 afterAll(async () => {
@@ -75,16 +66,6 @@ afterAll(async () => {
   for (const duck of connections) duck.closeSync();
   instance.closeSync();
 });
-
-async function duckRows(duck: DuckDBConnection, text: string): Promise<Row[]> {
-  const rows = (await duck.runAndReadAll(text)).getRows();
-  return rows.map((row) =>
-    row.map((value) => {
-      if (value instanceof DuckDBTimestampValue) return Number(value.micros / 1000n);
-      return value === null || typeof value === 'string' ? value : Number(value);
-    }),
-  );
-}
 
 /** Returns the rows, or the error message. */
 async function tdnodeRows(
@@ -108,14 +89,6 @@ async function tdnodeRows(
       return columns[at]?.type === 'time' ? Math.round(Number(value) / ticksPerMs) : Number(value);
     }),
   );
-}
-
-function isOutOfMemory(result: Row[] | string): boolean {
-  return typeof result === 'string' && result.startsWith('refused: Query buffer limit');
-}
-
-function isAmbiguous(result: Row[] | string): boolean {
-  return typeof result === 'string' && result.includes('ambiguous time: the window could use');
 }
 
 /** Splits the vgroup with the most tables, and runs a query again and again until that is done. */
@@ -188,14 +161,13 @@ test.each(slices)('cases %i to %i', async (from, to) => {
       results.set('with little memory', crampedResult);
     }
     const [expected, ...actuals] = await Promise.all([answer, ...results.values()]);
-    // The generator does not know which tables are joined to tags, and so leave a window's time open.
     if (actuals.every(isAmbiguous)) return void ambiguous++;
     if (expected.length > 0) nonEmpty++;
     const faults = typeof expected === 'string' ? [expected] : [];
     if (typeof expected !== 'string')
       for (const [form, result] of results) {
         const actual = await result;
-        if (result === crampedResult && isOutOfMemory(actual) && MUST_FIT.test(one.td)) continue;
+        if (result === crampedResult && mayLackMemory(one.td, actual)) continue;
         const fault = typeof actual === 'string' ? actual : difference(one, actual, expected);
         if (fault !== undefined) faults.push(`${form}: ${fault}`);
       }

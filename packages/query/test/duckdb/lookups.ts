@@ -1,16 +1,6 @@
 /** Aggregates over readings that are joined to small tables, which the planner may compute below the join. */
 import { respelled } from './rewrites.ts';
-import {
-  clause,
-  list,
-  sql,
-  typed,
-  type Maker,
-  type Query,
-  type Sql,
-  type Type,
-  type Value,
-} from './sql.ts';
+import { clause, list, sql, typed, values, type Maker, type Query, type Sql } from './sql.ts';
 
 const JOINS = [
   ['inner', 'inner'],
@@ -34,9 +24,6 @@ const FILTERS = [
   '(r.g > 1 or e.n > 1)',
   'r.g not in (select k from nb where nb.s = r.site)',
 ];
-
-const values = (type: Type, ...texts: string[]): Value[] =>
-  texts.map((text) => typed(type, sql`${text}`));
 
 const KEYS = [
   ...values('text', 'e.s', 'e.u', 'r.site', 'r.tbname', 'r.s'),

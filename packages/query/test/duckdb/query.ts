@@ -1,5 +1,7 @@
 /** A whole random query for a seed: common table expressions, then a select or a set operation. */
 import { deviceSelect } from './devices.ts';
+import { lateralSelect } from './laterals.ts';
+import { linkSelect } from './links.ts';
 import { lookupSelect } from './lookups.ts';
 import { periodSelect } from './periods.ts';
 import { pivotSelect } from './pivots.ts';
@@ -33,6 +35,8 @@ export interface Case extends Pick<Query, 'td' | 'columns' | 'orderedBy'> {
 /** The generators of one kind of query each, by the names that `TDNODE_ONLY` takes. */
 const SPECIALS = {
   devices: deviceSelect,
+  laterals: lateralSelect,
+  links: linkSelect,
   lookups: lookupSelect,
   periods: periodSelect,
   pivots: pivotSelect,

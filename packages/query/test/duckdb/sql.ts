@@ -108,6 +108,11 @@ export function typed(type: Type, { td, duck }: Sql): Value {
   return { type, td, duck };
 }
 
+/** Values of one type whose texts are the same in both systems. */
+export function values(type: Type, ...texts: string[]): Value[] {
+  return texts.map((text) => typed(type, sql`${text}`));
+}
+
 export function isExact({ type }: Value): boolean {
   return type !== 'inexact';
 }

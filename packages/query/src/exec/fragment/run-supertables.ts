@@ -5,7 +5,9 @@ import { sliceBatch } from '../../operators/vectors.ts';
 import type { Scan, ScanSpec, ScanTable } from '../../scan.ts';
 import { BLOCK_UNITS, Slice } from '../host/slice.ts';
 import { tablesOfFragment } from '../scan/table-list.ts';
-import { FRAME_BYTES } from '../../tuning/thresholds.ts';
+
+/** A frame is sent once it has this size. */
+const FRAME_BYTES = 128 * 1024;
 
 interface Run {
   readonly scan: Scan;
@@ -64,9 +66,9 @@ function* runTable(
         tableRows.write(run.frame, { supertableUid, tags, batch }, 0);
       }
       if (run.slice.spend(BLOCK_UNITS + block.rows * (spec.colIds.length + 1))) yield undefined;
-      if (run.frame.length < FRAME_BYTES.value) continue;
+      if (run.frame.length < FRAME_BYTES) continue;
       yield run.frame.view();
-      run.frame = new ByteWriter(2 * FRAME_BYTES.value);
+      run.frame = new ByteWriter(2 * FRAME_BYTES);
     }
   } finally {
     cursor.close();
