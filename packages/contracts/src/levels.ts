@@ -267,6 +267,8 @@ export const Level = {
   mergedSuccessors: 40,
   /** The mnode notes that a user has changed something which `undo` does not take back. */
   unlistedStatements: 40,
+  /** Vnodes compute `rate` for groups of several tables. */
+  seriesRates: 40,
 } as const;
 
 /** The highest level that this build supports. */

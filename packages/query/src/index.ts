@@ -14,8 +14,10 @@ export type {
 } from './scan.ts';
 export { TABLE_NAME } from './scan.ts';
 export { spellingsOf } from './dialect/dialect-2-conditions.ts';
+export { isMixedSeriesRefusal } from './dialect/dialect-2.ts';
 export { PlanCache } from './plan/plan-cache.ts';
 export { describeInSteps, planInSteps, planSelect } from './plan/plan-select.ts';
+export { mixedSeriesWarning } from './plan/series-checks.ts';
 export type { ResultRows } from './plan/plan-steps.ts';
 export type {
   ListedColumn,
@@ -25,7 +27,7 @@ export type {
   PlanTable,
 } from './types/metadata.ts';
 export { inputsOf, isPassedThrough, branchesOfPlan, targetsOfPlan } from './physical/nodes.ts';
-export type { PhysicalNode, PlanTarget, QueryPlan } from './physical/nodes.ts';
+export type { PhysicalNode, PlanTarget, QueryPlan, SeriesCheck } from './physical/nodes.ts';
 export { windowCutter } from './operators/window.ts';
 export { windowOfRollup } from './rollup/fit.ts';
 export { finalBefore, finalBeforeRemoval, type RemovedBefore } from './rollup/final-windows.ts';

@@ -135,7 +135,9 @@ export class SqlScript {
       if (words.includes('sorted')) lines.sort();
       if (words.includes('types'))
         lines.unshift(columns.map(({ name, type }) => `${name} ${typeName(type)}`).join(' | '));
-      return lines.length === 0 ? '(no rows)' : lines.join('\n');
+      if (lines.length === 0) lines.push('(no rows)');
+      if (words.includes('warning')) lines.push(`warning: ${result.warning ?? '(none)'}`);
+      return lines.join('\n');
     } catch (error) {
       if (!(error instanceof TaosError))
         this.faults.push(`${sql}\n${error instanceof Error ? error.stack : String(error)}`);

@@ -12,6 +12,7 @@ import {
   isTooComplex,
   timeArithmetic,
   userOfLogin,
+  withWarnings,
   type Batch,
   type Clock,
   type ResourcePool,
@@ -24,7 +25,14 @@ import {
   type Session,
   type VnodeService,
 } from '@tdnode/contracts';
-import type { PlanCache, PlanEnvironment, PlanTarget, QueryPlan } from '@tdnode/query';
+import {
+  mixedSeriesWarning,
+  type PlanCache,
+  type PlanEnvironment,
+  type PlanTarget,
+  type QueryPlan,
+  type SeriesCheck,
+} from '@tdnode/query';
 import { tablesOf, type Explain, type SelectStatement } from '@tdnode/sql';
 import { requireStillReadable } from '../access/rights.ts';
 import { emptyIfDropped } from '../catalog/dropped-vgroups.ts';
@@ -159,9 +167,35 @@ interface SelectRun extends ResolvedSelect {
   readonly account: Account;
   /** Set by the first of its plans that has one; subqueries may run while it is planned. */
   warning?: string | undefined;
+  /** The same for calls that have merged several tables into one series. */
+  seriesWarning?: string | undefined;
 }
 
-function startQuery(whole: QueryPlan, run: SelectRun): Promise<SelectResult> {
+function startQuery(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
+  const { seriesChecks = [] } = plan;
+  // A continuous query has no client to warn.
+  const hasChecks = seriesChecks.length > 0 && run.environment.readsExpired !== true;
+  if (!hasChecks && run.seriesWarning === undefined) return startInVgroups(plan, run);
+  return startAfterChecks(plan, seriesChecks, run);
+}
+
+/** A warning precedes the rows in most protocols, so the checks come first. */
+async function startAfterChecks(
+  plan: QueryPlan,
+  checks: readonly SeriesCheck[],
+  run: SelectRun,
+): Promise<SelectResult> {
+  for (const check of checks) {
+    if (run.seriesWarning !== undefined) break;
+    const chosen = await withChosenVgroups(check.plan, run, { isShown: false });
+    const warning = await mixedSeriesWarning(check, await startAsGiven(chosen, run));
+    run.seriesWarning ??= warning;
+  }
+  if (run.seriesWarning !== undefined) run.environment.change?.warnings.add(run.seriesWarning);
+  return withWarnings(await startInVgroups(plan, run), [run.seriesWarning]);
+}
+
+function startInVgroups(whole: QueryPlan, run: SelectRun): Promise<SelectResult> {
   // A warning about missing history depends on the vgroups that are read.
   const plan = withChosenVgroups(whole, run, { isShown: hasRollups(run.planEnvironment) });
   return plan instanceof Promise

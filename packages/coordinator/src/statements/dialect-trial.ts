@@ -7,6 +7,7 @@ import {
   withDialectHint,
   type SqlDialect,
 } from '@tdnode/common';
+import { isMixedSeriesRefusal } from '@tdnode/query';
 import {
   ParameterTypes,
   isCreateStored,
@@ -64,6 +65,8 @@ function isWorthTrying(error: TaosError, { sql, context }: SentStatement): boole
   const isGenerated = context.isTranslated === true || context.clientAddress === '';
   const isCostly = sql.length >= LONG_STATEMENT_BYTES || isTooComplex(error);
   if (isGenerated || isCostly) return false;
+  // The error has the remedy. Another dialect would only give a result that is rarely meant.
+  if (isMixedSeriesRefusal(error)) return false;
   // Of all tables, only system tables depend on the dialect.
   if (error.code === ErrorCode.MND_INVALID_TABLE_NAME)
     return /_schema\b/iu.test(decoder.decode(sql));

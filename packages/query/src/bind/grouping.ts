@@ -29,6 +29,7 @@ import {
 import { isTagOrName } from './scope.ts';
 import type { Scope } from './scope.ts';
 import type { SelectBinder } from './select-binder.ts';
+import { withCallsBySeries } from './series-calls.ts';
 import { requireKnownBounds, type SelectRange } from './time-range.ts';
 import { bindWindowShape } from './time-window.ts';
 import { withEqualIntervals } from './equal-intervals.ts';
@@ -187,7 +188,7 @@ export function finishAggregation(
         : tags !== undefined && !interp.extends,
     interp,
   };
-  const grouped = withEqualIntervals(aggregate, context);
+  const grouped = withEqualIntervals(withCallsBySeries(aggregate, exprs), context);
   if (lookBack === undefined) return inSubqueryOrder(grouped, context);
   return withLookBack(grouped, lookBack, exprs);
 }

@@ -2,7 +2,7 @@
  * Dialect 2: the semantics of TDengine 2.1. Each quirk is a rewrite here, so that the rest of the
  * planner needs no special cases.
  */
-import { invalidOperation } from '@tdnode/common';
+import { invalidOperation, type TaosError } from '@tdnode/common';
 import { someExpression } from '@tdnode/sql';
 import type { Dialect } from '../bind/context.ts';
 import type { ExplicitSelect } from '../bind/explicit-select.ts';
@@ -66,6 +66,13 @@ function dropsEmptyRows(
   );
 }
 
+const PER_TABLE = 'use partition by tbname to compute a series per table';
+
+/** Whether the error is that of `refuseMixedSeries`. A dialect that accepts the select mixes the tables. */
+export function isMixedSeriesRefusal({ detail }: TaosError): boolean {
+  return detail === PER_TABLE;
+}
+
 /** Functions of one device's consecutive rows would mix the devices of a supertable. Dialect 3 merges them by time. */
 function refuseMixedSeries(select: ExplicitSelect, scope: Scope): void {
   if (!scope.isSupertable || select.partitionBy.length > 0) return;
@@ -73,18 +80,16 @@ function refuseMixedSeries(select: ExplicitSelect, scope: Scope): void {
   const { window } = select;
   if (window !== undefined && window.kind !== 'interval') return;
   const definition = callsOf(select).find(
-    (call) => call.definition.onSupertables !== 'yes',
+    (call) => call.definition.onSupertables !== 'yes' && call.definition.bySeries === undefined,
   )?.definition;
   if (definition === undefined || (definition.family === 'series' && window !== undefined)) return;
   if (definition.family === 'series' || definition.onSupertables === 'no')
-    throw invalidOperation(
-      'function not support for super table query',
-      'use partition by tbname to compute a series per table',
-    );
+    throw invalidOperation('function not support for super table query', PER_TABLE);
   const name = definition.name.toUpperCase();
   throw invalidOperation(
     select.groupBy.length === 0
       ? `${name} not allowed to apply to super table directly`
       : `${name} only support group by tbname for super table query`,
+    PER_TABLE,
   );
 }

@@ -51,6 +51,8 @@ export type SlotBounds = (slot: number) => readonly [start: number, end: number]
 export interface Aggregator {
   /** Allocates state for slots `[0, slots)`. */
   grow(slots: number): void;
+  /** For functions that keep tables apart: the following rows are those of the table with this uid. */
+  startTable?(uid: number): void;
   /** Adds rows of one table. `origin` identifies that table in `origins`. */
   add(slot: number, input: Vector, range: RowRange, origin: number): void;
   /**
@@ -229,8 +231,17 @@ export interface FunctionDefinition {
   readonly ranked?: 'distinct' | 'percentile' | 'least' | 'greatest' | undefined;
   /** It takes the steps between a table's consecutive values, or each value with how long it held, instead of rows. */
   readonly consecutive?: 'steps' | 'spans';
-  /** Whether it may run over a supertable; `by-name` means only when grouped by tbname. */
+  /**
+   * Unless `yes`, it must get all rows of a group in the order of time. Dialect 2 then refuses a
+   * supertable without `partition by`, but accepts `group by tbname` for `by-name`.
+   */
   readonly onSupertables: 'yes' | 'no' | 'by-name';
+  /** The name of its form for groups that may have several series. Every dialect then takes supertables. */
+  readonly bySeries?: string | undefined;
+  /** It knows each row's series, and needs only the rows of each series in the order of time. */
+  readonly takesSeries?: true;
+  /** It goes on from a value of one series to that of another, which the select warns of. */
+  readonly mixesSeries?: true;
   readonly doc: FunctionDoc;
   /**
    * Whether it accepts a column of this type. `isTime` is true for the primary timestamp column.

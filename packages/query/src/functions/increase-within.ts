@@ -118,6 +118,7 @@ export const increaseWithin: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'by-name',
+  mixesSeries: true,
   order: 'time',
   seesNull: false,
   ofNoRows: null,

@@ -13,6 +13,7 @@ export const interp: FunctionDefinition = {
   parameters: ['flag'],
   optional: 1,
   onSupertables: 'yes',
+  mixesSeries: true,
   order: 'time',
   seesNull: true,
   ofNoRows: null,

@@ -94,6 +94,7 @@ export const irate: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'by-name',
+  mixesSeries: true,
   order: 'time',
   seesNull: false,
   ofNoRows: null,

@@ -121,6 +121,7 @@ export const leastsquares: FunctionDefinition = {
   isExpandable: false,
   parameters: ['number', 'number'],
   onSupertables: 'no',
+  mixesSeries: true,
   order: 'given',
   seesNull: false,
   ofNoRows: null,

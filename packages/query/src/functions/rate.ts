@@ -1,6 +1,6 @@
 /**
- * `rate(column)`: the per-second increase of a counter. A decrease counts as a reset to 0. Counters
- * of different tables are unrelated, so a supertable must be grouped by tbname.
+ * `rate(column)`: the per-second increase of a counter. A decrease counts as a reset to 0. This is
+ * the form for groups of one series; `rate-by-series.ts` has the other.
  *
  * The state is the first and last row, and as `extra` the sum of the values that preceded a reset.
  */
@@ -64,6 +64,7 @@ export const rate: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'by-name',
+  bySeries: 'rate by series',
   order: 'time',
   seesNull: false,
   ofNoRows: null,
@@ -72,7 +73,8 @@ export const rate: FunctionDefinition = {
   needsTime: true,
   doc: {
     usage: 'rate(column)',
-    description: 'Per-second increase of a counter. A decrease counts as a reset to 0.',
+    description:
+      "Per-second increase of a counter, from its first value in the window to its last. A decrease counts as a reset to 0. The rates of a group's tables are added up, and a table with one value adds 0.",
     statistics: 'none',
     example: 'select rate(f) from t1',
   },

@@ -150,13 +150,15 @@ async function page(): Promise<string> {
 
 function functionIndex(): string[] {
   const link = ({ name }: FunctionDefinition): string => `[${name}](#${name.replaceAll(' ', '-')})`;
-  const perTable = allFunctions.filter(({ onSupertables }) => onSupertables !== 'yes');
+  const perTable = allFunctions.filter(
+    ({ onSupertables, bySeries }) => onSupertables !== 'yes' && bySeries === undefined,
+  );
   const shortcuts = allFunctions
     .filter(({ doc }) => doc.statistics !== 'none')
     .map(({ name, doc }) => `\`${name}\` (${doc.statistics})`);
   return [
     `${allFunctions.map(link).join(', ')}.`,
-    `On a supertable, dialect 2 needs \`partition by tbname\` for ${perTable.map(link).join(', ')}.`,
+    `These take each group as one series, so they [need \`partition by tbname\`](../query/windows.md#several-tables-in-one-group) on a supertable: ${perTable.map(link).join(', ')}.`,
     `These are faster, because they need not decode every row: ${shortcuts.join(', ')}.`,
   ];
 }

@@ -32,6 +32,7 @@ export function seriesFunction(parts: SeriesParts): FunctionDefinition {
     optional,
     needsTime: true,
     onSupertables: 'by-name',
+    mixesSeries: true,
     order: 'time',
     seesNull: false,
     ofNoRows: null,

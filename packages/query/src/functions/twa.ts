@@ -194,6 +194,7 @@ export const twa: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'by-name',
+  mixesSeries: true,
   order: 'adjacent',
   seesNull: false,
   ofNoRows: null,

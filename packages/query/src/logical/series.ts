@@ -76,6 +76,18 @@ export function withSeries(node: LogicalNode, values: readonly Expr[], exprs: Ex
   return carry(node, { values, isInUnion: false, exprs });
 }
 
+/** Like `withSeries`, without the fields that are among the keys. Undefined if each group has one series. */
+export function withSeriesInGroups(
+  node: LogicalNode,
+  keys: readonly Expr[],
+  values: readonly Expr[],
+  exprs: Exprs,
+): WithSeries | undefined {
+  const carried = withSeries(node, values, exprs);
+  const series = carried.series.filter((field) => !keys.includes(field));
+  return series.length === 0 ? undefined : { node: carried.node, series };
+}
+
 function carry(node: LogicalNode, search: Search): WithSeries {
   switch (node.kind) {
     case 'scan': {
@@ -112,11 +124,16 @@ function carryThroughProjection(node: ProjectNode, search: Search): WithSeries {
   const read = new Set(fieldsIn(search.values));
   const values = node.outputs.filter(({ field }) => read.has(field)).map(({ expr }) => expr);
   const below = carry(node.input, { ...search, values });
-  const added = below.series.map((expr) => ({ field: newField(expr.name, expr), expr }));
-  return {
-    node: { ...node, input: below.node, outputs: [...node.outputs, ...added] },
-    series: added.map(({ field }) => field),
-  };
+  const outputs = [...node.outputs];
+  const series = below.series.map((expr) => {
+    // A union matches the series of its inputs by name, which an alias would change.
+    const selected = search.isInUnion ? undefined : outputs.find((one) => one.expr === expr);
+    if (selected !== undefined) return selected.field;
+    const field = newField(expr.name, expr);
+    outputs.push({ field, expr });
+    return field;
+  });
+  return { node: { ...node, input: below.node, outputs }, series };
 }
 
 function carryThroughJoin(node: JoinNode, search: Search): WithSeries {

@@ -1,6 +1,7 @@
 /** An aggregate that the vnodes cannot run: its fragment runs at the coordinator, over the rows of its input. */
 import type { AggregateFragment, GroupKey } from '@tdnode/contracts';
 import { needsWholeSeries } from '../functions/consecutive.ts';
+import { findFunction } from '../functions/table.ts';
 import { fieldsIn, type Expr } from '../logical/expr.ts';
 import { filtered, type AggregateNode, type Source, type WindowShape } from '../logical/nodes.ts';
 import { isNeverNull } from '../logical/properties.ts';
@@ -26,7 +27,8 @@ export function lowerAggregate(
   const calls = neededCalls(node, fields);
   const keys = node.keys.map(({ expr }) => expr);
   const isWhole = needsWholeGroups(node, calls) || interp !== undefined;
-  const isPartitioned = isWhole || lookBack !== undefined;
+  const takesSeries = calls.some(({ name }) => findFunction(name)!.takesSeries);
+  const isPartitioned = isWhole || takesSeries || lookBack !== undefined;
   const partitionBy = isPartitioned ? partitionKeysOf(node, isWhole) : [];
   const time =
     isPartitioned || window !== undefined || usesTime(node, calls) ? node.time : undefined;

@@ -35,6 +35,15 @@ export interface QueryPlan {
   readonly isReusable?: true;
   /** The planner has asked for its result, and cannot do without it. */
   readonly isRequired?: true;
+  readonly seriesChecks?: readonly SeriesCheck[];
+}
+
+/** Finds out whether calls such as `irate` meet several series in one group. */
+export interface SeriesCheck {
+  /** The function of each call. */
+  readonly names: readonly string[];
+  /** Gives a row for each series of each group, ordered by group: its keys, then each call's number of values. */
+  readonly plan: QueryPlan;
 }
 
 export type PhysicalNode =

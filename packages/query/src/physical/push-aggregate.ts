@@ -1,4 +1,5 @@
 /** An aggregate over a scan runs in the vnodes, which send partial states. */
+import { assert } from '@tdnode/common';
 import { BUILD_LEVEL, Level, type AggregateFragment, type Window } from '@tdnode/contracts';
 import { ignoresOrder } from '../functions/aggregator.ts';
 import { findFunction } from '../functions/table.ts';
@@ -25,7 +26,13 @@ export const pushAggregate: PushDown = (node, wanted, lowering) => {
     const { keys, windowLimit, interp, lookBack } = node;
     const { columns, filter } = openScan(scan, lowering);
     const groupBy = keys.map(({ expr }) => columns.groupKey(expr));
-    const merge = aggregateMergeOf(node, fields, columns, groupBy, scan.table.kind !== 'stable');
+    const merge = aggregateMergeOf(
+      { ...node, calls: node.calls.map(withoutSeries) },
+      fields,
+      columns,
+      groupBy,
+      scan.table.kind !== 'stable',
+    );
     const from = Math.max(filter.from, lookBack?.from ?? -Infinity);
     const to = Math.min(filter.to, lookBack?.to ?? Infinity);
     const fragment: AggregateFragment = {
@@ -43,6 +50,14 @@ export const pushAggregate: PushDown = (node, wanted, lowering) => {
     return gathered(scan, fragment, merge, fields, lowering);
   });
 };
+
+/** Vnodes go table by table, so a call needs only the value of the input that names its series. */
+function withoutSeries(call: AggregateCall): AggregateCall {
+  const { name, input } = call;
+  if (findFunction(name)!.takesSeries !== true) return call;
+  assert(input?.kind === 'call', 'the binder has packed the value and the series');
+  return { ...call, input: input.args[0] };
+}
 
 /** The fragments of all vgroups together may hold as much as the coordinator. */
 function piecesOf(

@@ -20,7 +20,7 @@ import { scanFilterOf, type ScanFilter } from '../physical/scan-filter.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import { PreparedFilter } from './prepared-filter.ts';
 
-/** One read of the table. Only a pivot has several. */
+/** One read of the table. A pivot has several, and each series check has its own. */
 interface CachedLeaf {
   readonly gather: Gather;
   readonly fragment: RowsFragment | AggregateFragment;
@@ -83,7 +83,14 @@ export class PlanCache {
       });
       gathers.push({ ...gather, table, targets });
     }
-    return { ...plan, root: withGathers(plan.root, gathers, filter!, environment.now) };
+    const rebound = (one: QueryPlan): QueryPlan => ({
+      ...one,
+      root: withGathers(one.root, gathers, filter!, environment.now),
+    });
+    const found = rebound(plan);
+    if (plan.seriesChecks === undefined) return found;
+    const seriesChecks = plan.seriesChecks.map((one) => ({ ...one, plan: rebound(one.plan) }));
+    return { ...found, seriesChecks };
   }
 
   /** Caches the plan of a select, if the planner has found it reusable. */
@@ -91,7 +98,8 @@ export class PlanCache {
     const [branch] = branches;
     const [from] = branch?.from ?? [];
     if (shape === undefined || branch === undefined || from?.kind !== 'table') return;
-    const gathers = plan.isReusable === true ? gathersOf(plan.root) : [];
+    const plans = [plan, ...(plan.seriesChecks ?? []).map((check) => check.plan)];
+    const gathers = plan.isReusable === true ? plans.flatMap(({ root }) => gathersOf(root)) : [];
     const fragments = gathers.map(({ targets }) => targets[0]?.fragment);
     if (
       gathers.length === 0 ||

@@ -17,6 +17,7 @@ import type { PlanColumn, PlanEnvironment } from '../types/metadata.ts';
 import { planJoins } from './plan-joins.ts';
 import type { PlanOf, PlanSteps } from './plan-steps.ts';
 import { runSubqueries } from './run-subqueries.ts';
+import { seriesChecksOf } from './series-checks.ts';
 
 /**
  * Plans a SELECT without reading any data, so its subqueries and joins stay as they are written.
@@ -68,9 +69,17 @@ function* stepsOf(
   const { exprs } = context;
   const rewrite = fullRewriter(exprs, environment);
   const lowering = loweringOf(environment, exprs);
-  const planned = (node: LogicalNode, wanted: readonly Expr[]): QueryPlan => {
-    const root = lowering.lower(rewrite(node), wanted);
+  const lowered = (node: LogicalNode, wanted: readonly Expr[]): QueryPlan => {
+    const root = lowering.lower(node, wanted);
     return { columns: columnsOf(wanted), precision, root, memoryBudgetBytes };
+  };
+  const checked = (plan: QueryPlan, rewritten: readonly LogicalNode[]): QueryPlan => {
+    const seriesChecks = rewritten.flatMap((node) => seriesChecksOf(node, exprs, lowered));
+    return seriesChecks.length === 0 ? plan : { ...plan, seriesChecks };
+  };
+  const planned = (node: LogicalNode, wanted: readonly Expr[]): QueryPlan => {
+    const rewritten = rewrite(node);
+    return checked(lowered(rewritten, wanted), [rewritten]);
   };
   function* arranged(node: LogicalNode, wanted: readonly Expr[]): PlanSteps<LogicalNode> {
     return values === undefined || isPlain
@@ -88,22 +97,21 @@ function* stepsOf(
   const { node } = query;
   if (node.kind !== 'set' || node.operator !== 'union') {
     const rewritten = rewrite(yield* arranged(node, fields));
-    const plan = { columns, precision, root: lowering.lower(rewritten, fields), memoryBudgetBytes };
+    const root = lowering.lower(rewritten, fields);
+    const plan = checked({ columns, precision, root, memoryBudgetBytes }, [rewritten]);
     return isPlain && isReusable(rewritten, context) ? { isReusable: true, ...plan } : plan;
   }
   const inputs: PhysicalNode[] = [];
+  const branches: LogicalNode[] = [];
   for (const input of node.inputs) {
     const own = { ...input, node: rewrite(yield* arranged(input.node, input.columns)) };
     inputs.push(lowerSetInput({ ...node, inputs: [own] }, 0, fields, lowering));
+    branches.push(own.node);
     countWork(fields.length);
     yield [];
   }
-  return {
-    columns,
-    precision,
-    root: { kind: 'set', operator: 'union', all: true, inputs, columns },
-    memoryBudgetBytes,
-  };
+  const root: PhysicalNode = { kind: 'set', operator: 'union', all: true, inputs, columns };
+  return checked({ columns, precision, root, memoryBudgetBytes }, branches);
 }
 
 /** Whether the where clause is all of the scan's filter, and nothing else differs between runs. */

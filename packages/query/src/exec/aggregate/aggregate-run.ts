@@ -131,6 +131,12 @@ export class AggregateRun implements SlotStates {
     this.edge = window === undefined && !this.groupsByColumn ? edgeOf(this.calls) : undefined;
   }
 
+  /** Precedes the rows of a table. Returns its `originOf`. */
+  startTable(table: ScanTable): number {
+    for (const aggregator of this.aggregators) aggregator.startTable?.(table.uid);
+    return this.originOf(table);
+  }
+
   /** The origin that identifies a table to companions; 0 if there are no companions. */
   originOf(table: ScanTable): number {
     return this.origins.ofTable(table);

@@ -269,7 +269,7 @@ function* runTable(
 ): Generator<Uint8Array | undefined> {
   const { scan, slice, finder } = context;
   let { run } = context;
-  let origin = run.originOf(filtered.table);
+  let origin = run.startTable(filtered.table);
   const reading = filtered.condition === undefined ? run.edge : undefined;
   const scanned = run.wantedPart(filtered.table);
   const { lookBack } = run.fragment;
@@ -301,7 +301,7 @@ function* runTable(
       if (!run.isFull) continue;
       yield* emitAndRestart(context, group);
       run = context.run;
-      origin = run.originOf(filtered.table);
+      origin = run.startTable(filtered.table);
       group = undefined;
     }
   } finally {

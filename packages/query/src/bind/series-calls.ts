@@ -1,0 +1,35 @@
+import { SqlType } from '@tdnode/common';
+import { findFunction } from '../functions/table.ts';
+import type { Expr, Exprs } from '../logical/expr.ts';
+import type { AggregateCall, AggregateNode } from '../logical/nodes.ts';
+import { withSeriesInGroups } from '../logical/series.ts';
+import { DOUBLE } from '../scalar/value-types.ts';
+
+/** Gives each call such as `rate` its form that tells series apart, if a group may have several. */
+export function withCallsBySeries(node: AggregateNode, exprs: Exprs): AggregateNode {
+  const keys = node.keys.map(({ expr }) => expr);
+  const calls: AggregateCall[] = [];
+  let { input } = node;
+  for (const call of node.calls) {
+    const name = findFunction(call.name)!.bySeries;
+    // Over a join, each call has the series of the sides that it reads.
+    const found =
+      name === undefined ? undefined : withSeriesInGroups(input, keys, [call.input!], exprs);
+    if (name === undefined || found === undefined) {
+      calls.push(call);
+      continue;
+    }
+    input = found.node;
+    calls.push({ ...call, name, input: packed(call.input!, found.series, exprs) });
+  }
+  return { ...node, input, calls };
+}
+
+/** The input of `functions/rate-by-series.ts`. */
+function packed(value: Expr, series: readonly Expr[], exprs: Exprs): Expr {
+  // Narrower numbers are doubles in their vectors already.
+  const isWide = value.type === SqlType.BIGINT || value.type === SqlType.UBIGINT;
+  const double = isWide ? exprs.call('cast', [value], DOUBLE) : value;
+  const ascendingKeys = series.flatMap((key) => [key, exprs.boolean(false)]);
+  return exprs.call('row value', [double, double, ...ascendingKeys]);
+}
