@@ -10,25 +10,18 @@
  */
 import type { F64Vector, StrVector, Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import { Dictionary } from '../operators/dictionary.ts';
-import { KeyTable } from '../operators/key-table.ts';
 import { grown, grownInts } from './aggregator.ts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { isNull } from './cells.ts';
 import { rate } from './rate.ts';
 import { keysAt, VALUE_AT } from './row-value.ts';
+import { SeriesEntries, type KnownSeries } from './series-entries.ts';
 import { NO_DOUBLES, NO_INTS } from './short-arrays.ts';
 import { TWO_POINT_COLUMNS } from './two-points.ts';
 
 const LENGTH_BYTES = Uint32Array.BYTES_PER_ELEMENT;
 const DOUBLE_BYTES = Float64Array.BYTES_PER_ELEMENT;
 const STATE_BYTES = TWO_POINT_COLUMNS * DOUBLE_BYTES;
-
-/** In the key of an entry. */
-const SLOT = 0;
-const SERIES = 1;
-
-const NO_SERIES = -1;
 
 const uidKey = Buffer.alloc(DOUBLE_BYTES);
 
@@ -44,10 +37,8 @@ let unpacked: F64Vector = { kind: 'f64', data: NO_DOUBLES, nullCount: -1 };
 const run: RowRange = { ts: NO_DOUBLES, from: 0, to: 0 };
 
 class RateBySeries implements Aggregator {
-  readonly #series = new Dictionary();
-  /** Numbers the entries, which are the slots of `#rates`. */
-  readonly #entries = new KeyTable(2);
-  readonly #entryKey: [slot: number, series: number] = [0, 0];
+  /** The entries are the slots of `#rates`. */
+  readonly #entries = new SeriesEntries();
   readonly #rates: Aggregator;
   /** For each slot, one of its entries that has a value; negative if none has. */
   #someEntries: Int32Array = NO_INTS;
@@ -68,7 +59,7 @@ class RateBySeries implements Aggregator {
   add(slot: number, input: Vector, range: RowRange): void {
     if (input.kind === 'str') return this.#addPacked(slot, input, range);
     uidKey.writeDoubleLE(this.#tableUid);
-    const series = this.#series.number(uidKey, 0, uidKey.length, true);
+    const series = this.#entries.series(uidKey, 0, uidKey.length);
     this.#addSeries(slot, series, input, range);
   }
 
@@ -77,7 +68,7 @@ class RateBySeries implements Aggregator {
     const view = viewOf(bytes);
     if (unpacked.data.length < to) unpacked = { ...unpacked, data: grown(unpacked.data, to, 0) };
     const { data } = unpacked;
-    let current = NO_SERIES;
+    let current: KnownSeries | undefined;
     run.ts = ts;
     for (let row = from; row < to; row++) {
       if (isNull(input, row)) {
@@ -86,7 +77,7 @@ class RateBySeries implements Aggregator {
       }
       const at = offsets[row]!;
       data[row] = view.getFloat64(at + VALUE_AT, true);
-      const series = this.#series.number(bytes, keysAt(bytes, at), offsets[row + 1]!, true);
+      const series = this.#entries.series(bytes, keysAt(bytes, at), offsets[row + 1]!);
       if (series === current) continue;
       this.#endRun(slot, current, row);
       current = series;
@@ -105,19 +96,18 @@ class RateBySeries implements Aggregator {
     const bytes = new Uint8Array(offsets[slots]!);
     const view = viewOf(bytes);
     const ends = offsets.slice();
-    for (let entry = 0; entry < count; entry++) {
-      const slot = this.#slotOf(entry);
-      const key = this.#keyOf(entry);
-      let at = ends[slot]!;
-      view.setUint32(at, key.length, true);
-      bytes.set(key, at + LENGTH_BYTES);
-      at += LENGTH_BYTES + key.length;
-      for (const { data } of states) {
-        view.setFloat64(at, data[entry]!, true);
-        at += DOUBLE_BYTES;
+    for (const { key, entries } of this.#entries.allSeries())
+      for (const [slot, entry] of entries) {
+        let at = ends[slot]!;
+        view.setUint32(at, key.length, true);
+        bytes.set(key, at + LENGTH_BYTES);
+        at += LENGTH_BYTES + key.length;
+        for (const { data } of states) {
+          view.setFloat64(at, data[entry]!, true);
+          at += DOUBLE_BYTES;
+        }
+        ends[slot] = at;
       }
-      ends[slot] = at;
-    }
     return [{ kind: 'str', offsets, bytes, nulls: undefined, nullCount: 0 }];
   }
 
@@ -127,7 +117,7 @@ class RateBySeries implements Aggregator {
     for (let at = offsets[row]!; at < offsets[row + 1]!;) {
       const keyAt = at + LENGTH_BYTES;
       at = keyAt + view.getUint32(at, true);
-      const series = this.#series.number(bytes, keyAt, at, true);
+      const series = this.#entries.series(bytes, keyAt, at);
       for (const { data } of mergedState) {
         data[0] = view.getFloat64(at, true);
         at += DOUBLE_BYTES;
@@ -147,54 +137,45 @@ class RateBySeries implements Aggregator {
     const { count } = this.#entries;
     const rates = (this.#rates.result(count) as F64Vector).data;
     const data = new Float64Array(slots).fill(NaN);
-    for (let entry = 0; entry < count; entry++) {
-      const own = rates[entry]!;
-      // As in a sum, a series whose rate is NULL is skipped.
-      if (Number.isNaN(own)) continue;
-      const slot = this.#slotOf(entry);
-      data[slot] = Number.isNaN(data[slot]) ? own : data[slot]! + own;
-    }
+    for (const { entries } of this.#entries.allSeries())
+      for (const [slot, entry] of entries) {
+        const own = rates[entry]!;
+        // As in a sum, a series whose rate is NULL is skipped.
+        if (Number.isNaN(own)) continue;
+        data[slot] = Number.isNaN(data[slot]) ? own : data[slot]! + own;
+      }
     return { kind: 'f64', data, nullCount: -1 };
   }
 
   heldBytes(): number {
-    return this.#series.byteSize + this.#entries.byteSize + this.#entries.count * STATE_BYTES;
+    return this.#entries.byteSize + this.#entries.count * STATE_BYTES;
   }
 
   /** Adds the rows of the current run, which ends before `to`, and starts the next one there. */
-  #endRun(slot: number, series: number, to: number): void {
+  #endRun(slot: number, series: KnownSeries | undefined, to: number): void {
     run.to = to;
-    if (series !== NO_SERIES) this.#addSeries(slot, series, unpacked, run);
+    if (series !== undefined) this.#addSeries(slot, series, unpacked, run);
     run.from = to;
   }
 
-  #addSeries(slot: number, series: number, values: Vector, range: RowRange): void {
+  #addSeries(slot: number, series: KnownSeries, values: Vector, range: RowRange): void {
     const entry = this.#entryOf(slot, series);
     this.#rates.add(entry, values, range, 0);
     if (this.#rates.hasResult(entry)) this.#someEntries[slot] = entry;
   }
 
-  #entryOf(slot: number, series: number): number {
-    this.#entryKey[SLOT] = slot;
-    this.#entryKey[SERIES] = series;
-    const entry = this.#entries.group(this.#entryKey);
+  #entryOf(slot: number, series: KnownSeries): number {
+    const entry = this.#entries.entry(series, slot);
     this.#rates.grow(entry + 1);
     return entry;
-  }
-
-  #slotOf(entry: number): number {
-    return this.#entries.key(entry, SLOT) as number;
-  }
-
-  #keyOf(entry: number): Uint8Array {
-    return this.#series.bytes(this.#entries.key(entry, SERIES) as number);
   }
 
   /** Where the partial state of each slot starts, followed by the end of the last. */
   #offsetsOfSlots(slots: number): Uint32Array {
     const offsets = new Uint32Array(slots + 1);
-    for (let entry = 0; entry < this.#entries.count; entry++)
-      offsets[this.#slotOf(entry) + 1]! += LENGTH_BYTES + this.#keyOf(entry).length + STATE_BYTES;
+    for (const { key, entries } of this.#entries.allSeries())
+      for (const slot of entries.keys())
+        offsets[slot + 1]! += LENGTH_BYTES + key.length + STATE_BYTES;
     for (let slot = 0; slot < slots; slot++) offsets[slot + 1]! += offsets[slot]!;
     return offsets;
   }
