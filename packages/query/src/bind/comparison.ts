@@ -5,7 +5,7 @@
 import { invalidOperation, sqlTypes, SqlType, isTextType } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
 import type { Constant, Expr } from '../logical/expr.ts';
-import { varbinaryLiteral } from '../scalar/cast.ts';
+import { infinityOf, varbinaryLiteral } from '../scalar/cast.ts';
 import type { ValueType } from '../scalar/scalar-function.ts';
 import { BIGINT, BOOL, DOUBLE, TIMESTAMP, isNullLiteral } from '../scalar/value-types.ts';
 import { foldNumber, hasFraction } from './constant.ts';
@@ -115,7 +115,7 @@ export function constantBeside(
   if (family === 'bool' && text !== undefined && /^(t|true|f|false)$/i.test(text.trim()))
     return exprs.constant(/t/i.test(text) ? 1 : 0, BOOL);
   const digits = text !== undefined && context.dialect.isLenient ? leadingNumber(text) : text;
-  const number = value instanceof Uint8Array ? numberOf(digits!) : value;
+  const number = value instanceof Uint8Array ? (infinityOf(text!) ?? numberOf(digits!)) : value;
   // A literal is compared as the value that it would be stored as: `f > 0.3` does not find a FLOAT's 0.3.
   if (type === SqlType.FLOAT) return exprs.constant(Math.fround(Number(number)), DOUBLE);
   if (family === 'float') return exprs.constant(Number(number), DOUBLE);

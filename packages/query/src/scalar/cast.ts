@@ -96,7 +96,7 @@ export const cast: ScalarFunction = {
   doc: {
     usage: 'cast(x as type), try_cast(x as type)',
     description:
-      'Converts to `int`, `bigint unsigned`, `double`, `bool`, `timestamp`, `varchar(20)`, `nchar(20)` and so on. Unconvertible and out-of-range values become NULL, but in dialect 3 `cast` reads a string as the number that it starts with, or 0. Fractions and overlong strings are truncated.',
+      'Converts to `int`, `bigint unsigned`, `double`, `bool`, `timestamp`, `varchar(20)`, `nchar(20)` and so on. Unconvertible and out-of-range values become NULL, but in dialect 3 `cast` reads a string as the number that it starts with, or 0. `Infinity`, `+Inf` and `-inf`, in any case, are the infinities of `float` and `double`. Fractions and overlong strings are truncated.',
     example: "select cast(f as int), cast('12' as bigint), cast(a as varchar(8)) from t1 limit 1",
   },
   arity: [1, 1],
@@ -168,11 +168,19 @@ export function plainDecimal(texts: StrVector, row: number): number {
 
 const LEADING_NUMBER = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?/i;
 
+/** The value of `Infinity`, or of `+Inf` and its other spellings; undefined for any other text. */
+export function infinityOf(text: string): number | undefined {
+  const [, sign] = /^\s*([+-]?)inf(?:inity)?\s*$/i.exec(text) ?? [];
+  if (sign === undefined) return undefined;
+  return sign === '-' ? -Infinity : Infinity;
+}
+
 function rounded(numbers: Float64Array, from: number, to: number): Vector {
   const data = new Float64Array(to);
   for (let i = from; i < to; i++) {
     const value = Math.fround(numbers[i]!);
-    data[i] = value - value === 0 ? value : NaN;
+    // A finite number that overflows is out of range.
+    data[i] = value - value === 0 || value === numbers[i] ? value : NaN;
   }
   return { kind: 'f64', data, nullCount: -1 };
 }
@@ -209,6 +217,8 @@ function converted(
     return ticksOfText(text, target.precision, target.zone) ?? null;
   if (target.type === SqlType.BOOL && /^(true|false)$/i.test(text))
     return text.toLowerCase() === 'true' ? 1 : 0;
+  const infinity = isFloatType(target.type) ? infinityOf(text) : undefined;
+  if (infinity !== undefined) return infinity;
   const isNumber = text !== '' && !Number.isNaN(Number(text));
   if (!isNumber && !isLenient) return null;
   const digits = isNumber ? text : (LEADING_NUMBER.exec(text)?.[0] ?? '0');

@@ -10,7 +10,7 @@ import {
 } from '@tdnode/common';
 import { ColumnBuilder } from '../../column-builder.ts';
 import { valueOf } from '../../functions/cells.ts';
-import { plainDecimal } from '../cast.ts';
+import { infinityOf, plainDecimal } from '../cast.ts';
 import { literalText } from '../literals.ts';
 import type { ScalarFunction, ValueType } from '../scalar-function.ts';
 import { integerIn } from './checked-arithmetic.ts';
@@ -54,7 +54,7 @@ function read(text: string, { type, logical }: ValueType, settings: TimeSettings
   if (type === SqlType.TIMESTAMP)
     return ticks(text, (logical ?? 'timestamptz') as TimeKind, settings);
   if (type === SqlType.VARBINARY) return bytes(text);
-  if (isFloatType(type)) return float(text, type);
+  if (isFloatType(type)) return infinityOf(text) ?? float(text, type);
   const { sqlName } = postgresTypeOf(type);
   if (type === SqlType.BOOL) {
     const truth = readBoolean(text);
