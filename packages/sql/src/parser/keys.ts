@@ -14,10 +14,15 @@ export function parseBy<T>(cursor: Cursor, parse: (cursor: Cursor) => T): T[] {
   cursor.expectKeyword('by');
   let count = 0;
   return cursor.list((at) => {
-    if (++count > MAX_KEYS)
-      throw invalidOperation('too many columns in group/order by', `at most ${MAX_KEYS}`);
+    checkKeyCount(++count);
     return parse(at);
   });
+}
+
+/** Throws TaosError if a clause has too many keys. */
+export function checkKeyCount(count: number): void {
+  if (count > MAX_KEYS)
+    throw invalidOperation('too many columns in group/order by', `at most ${MAX_KEYS}`);
 }
 
 /** orderItem ::= key ('asc' | 'desc')? ('nulls' ('first' | 'last'))? */

@@ -13,7 +13,7 @@ import type { Cursor } from './cursor.ts';
 import { parseDuration, parseWindowDuration } from './duration.ts';
 import { parseExpression } from './expression.ts';
 import { atSetOperator, parseFrom } from './from.ts';
-import { parseBy, parseOrderItem } from './keys.ts';
+import { checkKeyCount, parseBy, parseOrderItem } from './keys.ts';
 import { parseLimit, parseRowLimit } from './limit.ts';
 import { parseName } from './name.ts';
 import { parseResultAlias } from './result-alias.ts';
@@ -207,7 +207,7 @@ function parseCuts(cursor: Cursor): Cuts {
     else if (sliding === undefined && cursor.atKeyword('sliding'))
       sliding = parseDurationClause(cursor, parseWindowDuration);
     else if (groupBy.length === 0 && cursor.optionalKeyword('group'))
-      groupBy = parseBy(cursor, parseKey);
+      groupBy = parseGroupKeys(cursor);
     else if (partition.partitionBy.length === 0 && cursor.optionalWord('partition'))
       partition = parsePartition(cursor);
     else if (points?.range === undefined && cursor.atClause('range')) {
@@ -276,6 +276,8 @@ function defaultColumnName(cursor: Cursor, expression: ast.Expression): string {
 function parseKey(cursor: Cursor): ast.Expression {
   const expression = parseExpression(cursor);
   const { kind, start, end } = expression;
+  const position = cursor.postgres && positionOf(expression);
+  if (position !== undefined) return position;
   const isName = kind === 'string' || kind === 'number' || kind === 'bool' || kind === 'now';
   if (!isName || cursor.slice(end - 1, end) === ')') return expression;
   const text = cursor.slice(start, end);
@@ -285,6 +287,27 @@ function parseKey(cursor: Cursor): ast.Expression {
     cursor.failAt(start, 'a column, a position or an expression, not a constant');
   const name = kind === 'string' ? expression.value : text;
   return { kind: 'column', table: undefined, name: name.toLowerCase(), start, end };
+}
+
+/** In PostgreSQL's syntax, an integer is a position even in parentheses. A parameter is none. */
+function positionOf(key: ast.Expression): ast.ColumnReference | undefined {
+  if (key.kind !== 'number' || key.isBound || !/^\d+$/.test(key.text)) return undefined;
+  const { text: name, start, end } = key;
+  return { kind: 'column', table: undefined, name, isPosition: true, start, end };
+}
+
+/** groupKeys ::= 'by' key (',' key)* — in PostgreSQL's syntax, `group by (a, 2)` has two */
+function parseGroupKeys(cursor: Cursor): ast.Expression[] {
+  const keys = parseBy(cursor, parseKey);
+  if (cursor.postgres === undefined) return keys;
+  const flattened = (key: ast.Expression): ast.Expression[] => {
+    const isList =
+      key.kind === 'call' && key.name === 'row' && cursor.slice(key.start, key.start + 1) === '(';
+    return isList ? key.args.flatMap(flattened) : [positionOf(key) ?? key];
+  };
+  const all = keys.flatMap(flattened);
+  checkKeyCount(all.length);
+  return all;
 }
 
 /** order ::= 'order' 'by' orderItem (',' orderItem)* */
