@@ -53,6 +53,7 @@ const LONG = [
   'query/src/exec/*oracle',
   'query/src/exec/costly-statements',
   'query/src/exec/shapes',
+  'query/test/zoned-buckets',
   'rpc/src/auth/cluster-secret',
   'sim/src/catalog',
   'sim/src/differential/differential',
@@ -163,7 +164,7 @@ const nodeProjects = [
   {
     name: 'features',
     include: [FEATURES],
-    exclude: [...END_TO_END, DUCKDB],
+    exclude: [...END_TO_END, ...LONG, DUCKDB],
     ...inProcess,
     isolate: false,
   },

@@ -269,6 +269,10 @@ export const Level = {
   unlistedStatements: 40,
   /** Vnodes compute `rate` for groups of several tables. */
   seriesRates: 40,
+  /** Vnodes compute `time_bucket` with a zone so that a repeated hour stays two. */
+  zonedBuckets: 40,
+  /** Stored statements may name the options of buckets, and give `locf` and `interpolate` theirs. */
+  namedArguments: 40,
 } as const;
 
 /** The highest level that this build supports. */

@@ -93,6 +93,9 @@ const POSTGRES_KEYS = [
   "time_bucket('1 day', ts, 'America/New_York')",
   "time_bucket('1 hour', ts, 'Europe/Berlin')",
   "time_bucket('6 hours', ts, 'Europe/Berlin', '1 hour')",
+  "time_bucket('1 day', ts, 'Europe/Berlin', '6 hours')",
+  "time_bucket('1 month', ts, 'America/Sao_Paulo', '6 hours')",
+  "time_bucket('20 minutes', ts, 'Europe/Berlin', '5 minutes')",
   "time_bucket('1 day', ts, '6 hours')",
   "floor(pg_extract('epoch', ts) / 3600) * 3600",
   "floor(pg_extract('epoch', ts) / 60) * 60 * 1000",
@@ -106,6 +109,14 @@ const KEYS_OF_TICKS: readonly (readonly [SqlDialect, string])[] = [
   [3, 'ts - cast(ts as bigint) % 3600000'],
   [15, 'cast(ts as bigint) / 3600000 * 3600000'],
 ];
+
+/** A bound of these falls into a repeated or skipped hour, so no windows equal them. */
+const UNEVEN_KEYS = [
+  "time_bucket('2 hours', ts, 'Europe/Berlin')",
+  "time_bucket('1 day', ts, 'Europe/Berlin', '2 hours')",
+  "time_bucket('1 day', ts, 'America/Sao_Paulo', '23 hours')",
+  "time_bucket('1 hour', ts, 'Australia/Lord_Howe')",
+].map((key) => [15, key] as const);
 
 const KEYS = [
   ...TDENGINE_KEYS.map((key) => [3, key] as const),
@@ -128,7 +139,7 @@ const SCENES: readonly Scene[] = [
 ];
 
 test.each(SCENES)('each key has its own groups in $zone', async (scene) => {
-  for (const [dialect, key] of KEYS) {
+  for (const [dialect, key] of [...KEYS, ...UNEVEN_KEYS]) {
     const world = worldOf(scene, dialect);
     const select = (one: string): string => `select ${one}, count(*), sum(v) from st group by 1`;
     const expected = await query(select(hidden(key)), world);

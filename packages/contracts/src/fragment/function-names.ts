@@ -33,6 +33,7 @@ export const scalarName = nameFrom({
     pg round integer, pg rpad, pg rtrim,
     pg shift, pg sinh, pg split_part, pg sqrt, pg substr, pg tanh, pg time to_char, pg to_hex,
     pg translate, pg trunc, pg width_bucket, pg write, row value`),
+  [Level.zonedBuckets]: names(`pg zoned bucket`),
 });
 
 /** From this level on, vnodes can compute any expression. */

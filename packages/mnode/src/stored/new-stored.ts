@@ -26,7 +26,7 @@ export function newStored(
   checkStoredLength(sql);
   if (hasEnclosedJoin(sql))
     requireLevel(context, Level.enclosedJoins, 'a stored join in parentheses');
-  checkPivots(context, statement);
+  checkSelects(context, statement);
   const now = context.clock.now();
   const { owner: user = session.user, created = now } = statement.origin ?? {};
   if (user !== session.user) requireSuperRight(context, session);
@@ -36,12 +36,14 @@ export function newStored(
   return { sql, user, sessionDb, timezone, dialect, created: Math.min(created, now) };
 }
 
-function checkPivots(context: Context, statement: CreateStored): void {
+function checkSelects(context: Context, statement: CreateStored): void {
   const query = queryOfStored(statement);
   if (query === undefined) return;
   for (const branch of [...selectsIn(query)].flatMap(({ branches }) => branches)) {
     if (expressionsOf(branch).some((one) => someExpression(one, isFilteredLastRow)))
       requireLevel(context, Level.pivot, 'a stored last_row with a filter');
+    if (expressionsOf(branch).some((one) => someExpression(one, hasBucketOptions)))
+      requireLevel(context, Level.namedArguments, 'a stored call with named arguments');
     if (branch.pivot === undefined) continue;
     requireLevel(context, Level.pivot, 'a stored pivot');
     if (branch.pivot.lists.some((list) => list.query !== undefined))
@@ -54,4 +56,11 @@ function checkPivots(context: Context, statement: CreateStored): void {
 
 function isFilteredLastRow(part: Expression): boolean {
   return part.kind === 'call' && part.name === 'last_row' && part.filter !== undefined;
+}
+
+/** Other named arguments are stored by position, which older dnodes read. */
+function hasBucketOptions(part: Expression): boolean {
+  if (part.kind !== 'call') return false;
+  const isCarried = part.name === 'locf' || part.name === 'interpolate';
+  return part.argumentNames !== undefined || (isCarried && part.args.length > 1);
 }

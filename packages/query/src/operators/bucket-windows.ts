@@ -37,15 +37,18 @@ export function windowsOfBuckets(
   // A change also moves the bounds of the day around it.
   const near = zone === 'UTC' ? [] : clockChanges(zone, fromMs - MS_PER_DAY, toMs + MS_PER_DAY);
   if (reading === 'bounds') return near.length === 0 ? atOneOffset() : undefined;
+  const onClockIf = (stays: typeof staysInBucket): IntervalWindow | undefined =>
+    shiftMs === 0 && near.every((change) => stays(change, grid))
+      ? windowsOnClock(grid, zone, precision)
+      : undefined;
+  const keepsGrid = ({ beforeMs, afterMs }: ClockChange): boolean =>
+    (afterMs - beforeMs) % grid.widthMs === 0;
+  if (reading === 'each pass' && near.every(keepsGrid)) return atOneOffset();
+  if (reading === 'each pass' || reading === 'later pass') return onClockIf(repeatsNoBound);
   const within = near.filter(({ atMs }) => atMs > fromMs && atMs <= toMs);
   if (within.length === 0) return atOneOffset();
-  if (reading === 'own offset')
-    return within.every(({ beforeMs, afterMs }) => (afterMs - beforeMs) % grid.widthMs === 0)
-      ? atOneOffset()
-      : undefined;
-  return shiftMs === 0 && near.every((change) => staysInBucket(change, grid))
-    ? windowsOnClock(grid, zone, precision)
-    : undefined;
+  if (reading === 'own offset') return within.every(keepsGrid) ? atOneOffset() : undefined;
+  return onClockIf(staysInBucket);
 }
 
 /** Whether the stored times `[start, end)` all lie in one bucket. */
@@ -79,6 +82,12 @@ function staysInBucket({ atMs, beforeMs, afterMs }: ClockChange, grid: Grid): bo
   const local = windowCutter(windowsAtOffset(grid, 0, 'ms'));
   const end = local.end(local.first(atMs + Math.min(beforeMs, afterMs)));
   return end >= atMs + Math.max(beforeMs, afterMs);
+}
+
+/** Like `staysInBucket`, but no bucket may begin with the repeated times either. */
+function repeatsNoBound(change: ClockChange, grid: Grid): boolean {
+  const { beforeMs, afterMs } = change;
+  return staysInBucket(afterMs < beforeMs ? { ...change, afterMs: afterMs - 1 } : change, grid);
 }
 
 /** The windows on a clock that is always `aheadMs` ahead of UTC. */

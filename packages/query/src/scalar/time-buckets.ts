@@ -228,7 +228,7 @@ function calendarBuckets(
 }
 
 /** Buckets of `width` ticks, regardless of zone transitions. */
-function fixedBuckets(
+export function fixedBuckets(
   width: bigint,
   { ms, ticks }: Instants,
   origins: Instants | undefined,

@@ -11,14 +11,18 @@ export interface Grid {
   readonly offsetMs: number;
 }
 
-/** How a function applies its grid. The three differ only where the zone's offset changes. */
+/** How a function applies its grid. They differ only where the zone's offset changes. */
 export type ClockReading =
   /** It converts the bounds to instants, as `interval` does. */
   | 'bounds'
   /** It looks at the local time alone, so both passes of a repeated hour are in the same buckets. */
   | 'wall clock'
   /** It keeps the offset of each time, so the two passes stay apart. */
-  | 'own offset';
+  | 'own offset'
+  /** A bucket begins whenever the clock shows a bound, so twice within a repeated hour. */
+  | 'each pass'
+  /** A bound within a repeated hour counts only the second time. */
+  | 'later pass';
 
 /** The buckets of a row's time. */
 export interface Buckets {

@@ -336,6 +336,8 @@ export interface Call extends Span {
   readonly args: readonly Expression[];
   /** By argument, the names in `cols(max(v), ts as peak)`. */
   readonly aliases?: readonly (string | undefined)[];
+  /** By argument, the names in `time_bucket(1d, ts, origin => t)`. Other named arguments become positional. */
+  readonly argumentNames?: readonly (string | undefined)[];
   /** `f(distinct x)`. */
   readonly distinct?: true;
   /** `f(x ignore nulls)`. */

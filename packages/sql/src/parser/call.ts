@@ -4,6 +4,7 @@ import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseBy, parseOrderItem } from './keys.ts';
 import { parseName } from './name.ts';
+import { atNamedArgument, parseNamedArguments } from './named-arguments.ts';
 
 type Parse = (cursor: Cursor) => Expression;
 
@@ -13,11 +14,11 @@ export interface Operands {
   readonly comparison: Parse;
 }
 
-type Parts = Pick<Call, 'name' | 'args' | 'distinct' | 'aliases'>;
+type Parts = Pick<Call, 'name' | 'args' | 'distinct' | 'aliases' | 'argumentNames'>;
 type NextArgument = (form?: keyof Operands) => Expression;
 
 /**
- * call ::= ID '(' ('*' | 'distinct'? expression, … | extract | position | substring | overlay |
+ * call ::= ID '(' ('*' | 'distinct'? expression, … named? | extract | position | substring | overlay |
  * trim | cols)? order? nulls? ')' nulls?
  */
 export function parseCall(cursor: Cursor, name: string, start: number, operands: Operands): Call {
@@ -36,9 +37,10 @@ export function parseCall(cursor: Cursor, name: string, start: number, operands:
   cursor.expect(TokenKind.RIGHT_PAREN, ')');
   const ignoresNulls = isInside ?? parseNullTreatment(cursor);
   cursor.setHeight(height + 1);
-  const { args, distinct, aliases } = parts;
+  const { args, distinct, aliases, argumentNames } = parts;
   let call: Call = { kind: 'call', name: parts.name, args, start, end: cursor.previousEnd };
   if (aliases !== undefined) call = { ...call, aliases };
+  if (argumentNames !== undefined) call = { ...call, argumentNames };
   if (distinct) call = { ...call, distinct };
   if (within !== undefined) call = { ...call, within };
   return ignoresNulls === true ? { ...call, ignoresNulls } : call;
@@ -49,13 +51,18 @@ const TAKES_RANGE: ReadonlySet<string> = new Set(['substring', 'substr', 'overla
 
 function parseParts(cursor: Cursor, name: string, next: NextArgument): Parts {
   const { start, end } = cursor;
-  if (name === 'make_interval' && cursor.postgres) return parseIntervalFields(cursor, next);
   if (name === 'cols') return parseCols(cursor, next);
   if (name === 'extract') return parseExtract(cursor, next);
   if (cursor.optional(TokenKind.STAR))
     return { name, args: [{ kind: 'star', table: undefined, start, end }] };
   const distinct = cursor.optionalKeyword('distinct') ? { distinct: true as const } : undefined;
   if (cursor.kind === TokenKind.RIGHT_PAREN) return { name, args: [], ...distinct };
+  const withNamed = (args: readonly Expression[]): Parts => ({
+    name,
+    ...parseNamedArguments(cursor, { name, args }, next),
+    ...distinct,
+  });
+  if (atNamedArgument(cursor)) return withNamed([]);
   if (name === 'trim') return { ...parseTrim(cursor, next), ...distinct };
   const args = [next(name === 'position' ? 'comparison' : 'expression')];
   if (name === 'overlay' && cursor.optionalWord('placing')) args.push(next());
@@ -65,7 +72,11 @@ function parseParts(cursor: Cursor, name: string, next: NextArgument): Parts {
   else if (TAKES_RANGE.has(name) && cursor.optionalKeyword('from')) {
     args.push(next());
     if (cursor.optionalKeyword('for')) args.push(next());
-  } else while (cursor.optional(TokenKind.COMMA)) args.push(next());
+  } else
+    while (cursor.optional(TokenKind.COMMA)) {
+      if (atNamedArgument(cursor)) return withNamed(args);
+      args.push(next());
+    }
   return { name, args, ...distinct };
 }
 
@@ -81,28 +92,6 @@ function parseCols(cursor: Cursor, next: NextArgument): Parts {
     aliases.push(hasAlias ? parseName(cursor, 'an alias') : undefined);
   }
   return { name: 'cols', args, aliases };
-}
-
-const INTERVAL_FIELDS = ['years', 'months', 'weeks', 'days', 'hours', 'mins', 'secs'];
-
-/** fields ::= ((name ('=>' | ':='))? expression), … — a field that is left out is 0 */
-function parseIntervalFields(cursor: Cursor, next: NextArgument): Parts {
-  const { start, end } = cursor;
-  const given: (Expression | undefined)[] = [];
-  const parseField = (): void => {
-    const lexer = cursor.forkLexer();
-    lexer.advance();
-    const isNamed = /^(?:=>|:=)$/.test(cursor.slice(lexer.start, lexer.start + 2));
-    const at = isNamed ? INTERVAL_FIELDS.indexOf(cursor.text().toLowerCase()) : given.length;
-    if (at < 0 || given[at] !== undefined)
-      cursor.fail(`one of ${INTERVAL_FIELDS.join(', ')}, each once`);
-    // The arrow is two tokens.
-    if (isNamed) for (let i = 0; i < 3; i++) cursor.next();
-    given[at] = next();
-  };
-  if (cursor.kind !== TokenKind.RIGHT_PAREN) cursor.list(parseField);
-  const zero: Expression = { kind: 'number', form: 'integer', text: '0', start, end };
-  return { name: 'make_interval', args: Array.from(given, (field) => field ?? zero) };
 }
 
 /** extract ::= word 'from' expression */

@@ -124,11 +124,15 @@ export function printExpression(expression: Expression): string {
   }
 }
 
-function printArguments({ name, args, aliases }: Call): string {
+function printArguments({ name, args, aliases, argumentNames }: Call): string {
   const [first, ...others] = args;
   // `position(a in b)`: its first argument ends before `in`.
   if (name === 'position' && first !== undefined)
     return `${printAt(first, Level.COMPARISON)}, ${printList(others)}`;
+  if (argumentNames !== undefined) {
+    const prefixes = argumentNames.map((one) => (one === undefined ? '' : `${printName(one)} => `));
+    return args.map((arg, at) => prefixes[at]! + printExpression(arg)).join(', ');
+  }
   if (aliases === undefined) return printList(args);
   const suffixes = aliases.map((alias) => (alias === undefined ? '' : ` as ${printName(alias)}`));
   return args.map((arg, at) => printExpression(arg) + suffixes[at]!).join(', ');

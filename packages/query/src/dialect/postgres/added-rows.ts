@@ -1,14 +1,13 @@
 import { invalidOperation } from '@tdnode/common';
-import type { Call } from '@tdnode/sql';
-import type { AddedRows, FilledGroups, Site } from '../../bind/context.ts';
+import type { Call, Expression } from '@tdnode/sql';
+import type { AddedRows, BindContext, FilledGroups, Site } from '../../bind/context.ts';
 import { bindExpression } from '../../bind/expression.ts';
-import { newField, readsOnly, type Expr } from '../../logical/expr.ts';
+import { fieldsIn, readsOnly, type Expr, type Field } from '../../logical/expr.ts';
 import type { AggregateNode, LogicalNode } from '../../logical/nodes.ts';
 import { fieldsOf } from '../../logical/properties.ts';
-import { isNumber } from '../../scalar/value-types.ts';
-import { GapFill, invalidGapFill, type Carried } from './gap-fill.ts';
+import { bindCarried, outerValuesOf, type Carried, type CarriedSite } from './carried-values.ts';
+import { GapFill, invalidGapFill } from './gap-fill.ts';
 import { bindSeries, type Sequence } from './generate-series.ts';
-import { noSuchForm } from './signatures.ts';
 
 /** Collects the calls of `generate_series` and of TimescaleDB's gap filling in one select. */
 export class PostgresAddedRows implements AddedRows {
@@ -31,8 +30,9 @@ export class PostgresAddedRows implements AddedRows {
         'invalid expression',
         `${name} is not allowed here: select it in a subquery`,
       );
-    const args = call.args.map((arg) => lift(bindExpression(arg, site)));
-    if (name !== 'generate_series') return this.#bindCarried(name, args);
+    const bind = (arg: Expression): Expr => lift(bindExpression(arg, site));
+    if (name !== 'generate_series') return this.#bindCarried(call, bind, site.context);
+    const args = call.args.map(bind);
     if ((this.#series ?? this.#gaps) !== undefined)
       throw invalidOperation(
         'invalid expression',
@@ -51,14 +51,11 @@ export class PostgresAddedRows implements AddedRows {
     return gaps.bucket;
   }
 
-  #bindCarried(name: string, args: readonly Expr[]): Expr {
-    const [value, surplus] = args;
-    if (value === undefined || surplus !== undefined || (name !== 'locf' && !isNumber(value)))
-      throw noSuchForm(name, args);
-    if (this.#gaps === undefined) throw invalidGapFill(`is needed in group by for ${name}`);
-    const field = newField(name, value);
-    this.#carried.push({ name, value, field });
-    return field;
+  #bindCarried(call: Call, bind: CarriedSite['bind'], context: BindContext): Expr {
+    if (this.#gaps === undefined) throw invalidGapFill(`is needed in group by for ${call.name}`);
+    const carried = bindCarried(call, { bind, bucket: this.#gaps.bucket, context });
+    this.#carried.push(carried);
+    return carried.field;
   }
 
   fill(aggregate: AggregateNode, where: readonly Expr[]): FilledGroups | undefined {
@@ -68,6 +65,12 @@ export class PostgresAddedRows implements AddedRows {
     const other = this.#carried.find(({ value }) => !readsOnly(value, fields));
     if (other !== undefined)
       throw invalidGapFill(`takes only aggregates and keys in ${other.name}`);
+    const keys = new Set(gaps.keysBeside(aggregate));
+    const varies = (field: Field): boolean =>
+      (fields.has(field) && !keys.has(field)) || this.#carried.some((one) => one.field === field);
+    const varying = this.#carried.find((one) => fieldsIn(outerValuesOf(one)).some(varies));
+    if (varying !== undefined)
+      throw invalidGapFill(`takes no aggregate or bucket in prev and next of ${varying.name}`);
     this.#gaps = undefined;
     return gaps.fill(aggregate, where, this.#carried);
   }

@@ -7,6 +7,7 @@ import { refuseBareDate } from '../../bind/time-value.ts';
 import type { Expr } from '../../logical/expr.ts';
 import { findScalar } from '../../scalar/table.ts';
 import { BOOL, DATE, NULL, TIME } from '../../scalar/value-types.ts';
+import { bucketedByName } from './buckets.ts';
 import { castTo } from './casts.ts';
 import { asText, coerced, currentTime, unified } from './coercion.ts';
 import { compared, comparedAsWritten, isAmong, like } from './comparisons.ts';
@@ -18,6 +19,7 @@ import {
   numberConstant,
   untypedConstant,
 } from './literals.ts';
+import { callArguments } from './named-options.ts';
 import { bindNative, bindNativeCall, isPlainCall } from './native.ts';
 import { withoutRowValues } from './row-values.ts';
 import { arithmetic, bitwise, negated } from './operators.ts';
@@ -202,5 +204,7 @@ function bindCall(call: Call, site: Site): Expr | undefined {
   const own = CONDITIONALS.get(name) ?? TIME_FUNCTIONS.get(name) ?? POSTGRES_FUNCTIONS.get(name);
   if (!isPlainCall(call) || (own ?? findScalar(name)) === undefined) return undefined;
   const args = call.args.map((arg) => bindExpression(arg, site));
+  if (call.argumentNames !== undefined)
+    return bucketedByName(callArguments(call, args), site.context);
   return own?.(args, site.context) ?? bindNativeCall(call, args, site);
 }

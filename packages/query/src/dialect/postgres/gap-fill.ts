@@ -1,4 +1,4 @@
-import { invalidOperation, isFloatType, SqlType } from '@tdnode/common';
+import { invalidOperation, SqlType } from '@tdnode/common';
 import type { Call } from '@tdnode/sql';
 import type { BindContext, FilledGroups, Site } from '../../bind/context.ts';
 import { bindExpression } from '../../bind/expression.ts';
@@ -12,23 +12,25 @@ import {
 } from '../../logical/nodes.ts';
 import { timeConstant } from '../../logical/ranges.ts';
 import { splitByTime } from '../../logical/time-range.ts';
-import { US_PER_HOUR } from '../../types/interval.ts';
-import { BIGINT, DOUBLE, INTERVAL, isNullLiteral, NULL } from '../../scalar/value-types.ts';
+import { BIGINT, INT, INTERVAL, isNullLiteral } from '../../scalar/value-types.ts';
 import { MAX_TIME } from '../../types/all-time.ts';
-import { bucketed } from './buckets.ts';
+import { bucketed, isOffset, isZone } from './buckets.ts';
+import { carriedValue, chosen, type Carried, type FilledRow } from './carried-values.ts';
 import { coerced, labelled } from './coercion.ts';
-import { knownInterval } from './literals.ts';
+import { integerBucket, integerRange } from './integer-buckets.ts';
+import { callArguments, optionOf, type CallArguments } from './named-options.ts';
 import { arithmetic } from './operators.ts';
-
-/** A call of `locf` or `interpolate`. `value` is over the groups, and `field` stands for the result. */
-export interface Carried {
-  readonly name: string;
-  readonly value: Expr;
-  readonly field: Field;
-}
+import { argumentAs } from './time-arguments.ts';
+import { isWhole, TEXT } from './type-rules.ts';
 
 export function invalidGapFill(why: string): Error {
   return invalidOperation('invalid parameters', `time_bucket_gapfill ${why}`);
+}
+
+/** The first and the last bucket to fill. */
+interface BucketRange {
+  readonly first: Expr;
+  readonly last: Expr;
 }
 
 /**
@@ -42,28 +44,45 @@ export class GapFill {
   readonly #context: BindContext;
   readonly #time: Expr;
   readonly #width: Expr;
+  readonly #zone: readonly Expr[];
   readonly #bounds: readonly (Expr | undefined)[];
-  readonly #bucketOf: (time: Expr) => Expr;
+  /** Integers are filled as BIGINT, because the bucket after the last may not fit their type. */
+  readonly #isOfIntegers: boolean;
 
   constructor(call: Call, site: Site) {
     const { context } = site;
-    const [width, time, ...options] = call.args.map((arg) => bindExpression(arg, site));
+    const args = callArguments(
+      call,
+      call.args.map((arg) => bindExpression(arg, site)),
+    );
+    const [width, time] = args.positional;
     if (width === undefined || time === undefined || call.args.length > 5)
       throw invalidGapFill('takes a width, a time, and optionally a zone, a start and a finish');
-    const zone = options.splice(0, options.length % 2);
     this.#context = context;
     this.#time = time;
-    if (this.#time.type !== SqlType.TIMESTAMP) throw invalidGapFill('takes a timestamp or a date');
-    this.#width = coerced(width, INTERVAL, context);
-    const micros = knownInterval(this.#width)?.micros ?? 0;
-    if (zone.length > 0 && micros % US_PER_HOUR !== 0 && US_PER_HOUR % micros !== 0)
-      throw invalidGapFill('with a zone takes a width that divides an hour, or whole hours');
-    this.#bounds = options.map((bound) => {
+    this.#isOfIntegers = isWhole(time);
+    if (time.type !== SqlType.TIMESTAMP && !this.#isOfIntegers)
+      throw invalidGapFill('takes a timestamp, a date or an integer');
+    const { zone, start, finish } = optionsOf(args, this.#isOfIntegers, context);
+    if (zone !== undefined && this.#isOfIntegers) throw invalidGapFill('of integers takes no zone');
+    this.#zone = zone === undefined ? [] : [zone];
+    this.#bounds = [start, finish].map((bound) => {
+      if (bound === undefined || isNullLiteral(bound)) return undefined;
       if (bound.kind !== 'constant') throw invalidGapFill('takes a constant start and finish');
-      return isNullLiteral(bound) ? undefined : coerced(bound, this.#time, context);
+      return coerced(bound, this.#isOfIntegers ? BIGINT : time, context);
     });
-    this.#bucketOf = (value) => bucketed([this.#width, value, ...zone], context)!;
-    this.bucket = this.#bucketOf(this.#time);
+    if (this.#isOfIntegers) {
+      this.bucket = integerBucket([width, time], context);
+      this.#width = coerced(width, BIGINT, context);
+    } else {
+      this.#width = coerced(width, INTERVAL, context);
+      this.bucket = this.#bucketOf(time);
+    }
+  }
+
+  /** The keys other than the bucket, which are the same in a group's missing buckets. */
+  keysBeside({ keys }: AggregateNode): Field[] {
+    return keys.filter(({ expr }) => expr !== this.bucket).map(({ field }) => field);
   }
 
   fill(
@@ -71,132 +90,176 @@ export class GapFill {
     where: readonly Expr[],
     carried: readonly Carried[],
   ): FilledGroups {
-    const { exprs } = this.#context;
-    const own = aggregate.keys.find(({ expr }) => expr === this.bucket)?.field;
-    if (own === undefined || aggregate.window !== undefined)
+    const context = this.#context;
+    const { exprs } = context;
+    const key = aggregate.keys.find(({ expr }) => expr === this.bucket)?.field;
+    if (key === undefined || aggregate.window !== undefined)
       throw invalidGapFill('must be a key of group by, without a window clause');
+    const own = this.#isOfIntegers ? coerced(key, BIGINT, context) : key;
     const calls: WindowCall[] = [];
-    const neighbour = (value: Expr, offset: 1 | -1): Field => {
+    const neighbour = (value: Expr, offset: 1 | -1, ignoresNulls = false): Field => {
       const field = newField('neighbour', value);
       const frame = { unit: 'rows', from: offset, to: offset } as const;
       calls.push({
         field,
         name: offset > 0 ? 'lead' : 'lag',
         args: [value],
-        parameters: [offset, 0],
+        parameters: [offset, Number(ignoresNulls)],
         frame,
       });
       return field;
     };
+    const range = this.#range(where);
     const buckets = {
       own,
       previous: neighbour(own, -1),
       next: neighbour(own, 1),
-      filled: newField('bucket', own),
+      step: newField('bucket', own),
     };
-    const only = (op: string, value: Expr, otherwise = exprs.constant(null, NULL)): Expr =>
-      exprs.call('case', [exprs.call(op, [buckets.filled, own]), value, otherwise], value);
-    const replaced = new Map<Expr, Expr>([[own, buckets.filled]]);
+    const filled = chosen(exprs.call('>', [buckets.step, range.last]), own, buckets.step, exprs);
+    const row: FilledRow = {
+      filled,
+      own,
+      next: buckets.next,
+      first: range.first,
+      inNextRow: (value) => neighbour(value, 1),
+      lastKnown: (value) => neighbour(value, -1, true),
+    };
+    const isOwn = exprs.call('=', [filled, own]);
+    const replaced = new Map<Expr, Expr>([[key, coerced(filled, key, context)]]);
     for (const { field } of [...aggregate.calls, ...aggregate.companions])
-      replaced.set(field, only('=', field));
-    for (const { name, value, field } of carried) {
-      const inGap = name === 'locf' ? value : this.#between(value, neighbour(value, 1), buckets);
-      replaced.set(field, only('=', value, only('>', inGap)));
-    }
-    const partitionBy = aggregate.keys.map(({ field }) => field).filter((key) => key !== own);
-    const groups = filtered(aggregate, [exprs.isNotNull(own)], exprs);
+      replaced.set(field, chosen(isOwn, field, undefined, exprs));
+    for (const call of carried) replaced.set(call.field, carriedValue(call, row, exprs));
+    const partitionBy = this.keysBeside(aggregate);
+    const groups = filtered(aggregate, [exprs.isNotNull(key)], exprs);
     const ordered: LogicalNode = {
       kind: 'window',
       // Without other keys, the range is filled even if it has no rows.
       input: partitionBy.length > 0 ? groups : joined('left', ONE_ROW, groups, undefined),
       partitionBy,
-      orderBy: [{ expr: own, descending: false }],
+      orderBy: [{ expr: key, descending: false }],
       calls,
       dropsEmptyRows: false,
       keepsFrom: undefined,
       limit: undefined,
     };
+    const isKept = exprs.call('or', [exprs.call('<=', [filled, range.last]), isOwn]);
     return {
-      node: this.#repeated(ordered, buckets, where),
+      node: filtered(this.#repeated(ordered, buckets, range), [isKept], exprs),
       lift: exprs.mapper((part) => replaced.get(part)),
     };
   }
 
+  /** The bucket after the range stands for any later one, so that the steps to those are not taken. */
   #repeated(
     input: LogicalNode,
-    { own, previous, next, filled }: Buckets,
-    where: readonly Expr[],
+    { own, previous, next, step }: Buckets,
+    { first, last }: BucketRange,
   ): LogicalNode {
     const { exprs } = this.#context;
-    const [first, last] = this.#range(where).map(this.#bucketOf) as [Expr, Expr];
     const least = (a: Expr, b: Expr): Expr => exprs.call('pg least', [a, b], own);
     const greatest = (a: Expr, b: Expr): Expr => exprs.call('pg greatest', [a, b], own);
-    const sequence: LogicalNode = {
+    const ownStep = least(own, this.#bucketAfter(last));
+    return {
       kind: 'sequence',
       input,
-      field: filled,
-      start: exprs.call('case', [exprs.call('is null', [previous]), least(first, own), own], own),
-      stop: greatest(own, least(last, this.#justBefore(next))),
-      step: { next: greatest(first, this.#bucketAfter(filled)) },
+      field: step,
+      start: chosen(exprs.call('is null', [previous]), least(first, ownStep), ownStep, exprs),
+      stop: greatest(ownStep, least(last, this.#justBefore(next))),
+      step: { next: greatest(first, this.#bucketAfter(step)) },
     };
-    const isKept = exprs.call('or', [
-      exprs.call('<=', [filled, last]),
-      exprs.call('=', [filled, own]),
-    ]);
-    return filtered(sequence, [isKept], exprs);
   }
 
-  /** The calendar and changes of clocks make a bucket up to half a width shorter or longer. */
+  #bucketOf(value: Expr): Expr {
+    if (this.#isOfIntegers) return integerBucket([this.#width, value], this.#context);
+    return bucketed([this.#width, value, ...this.#zone], this.#context)!;
+  }
+
+  /** The calendar and changes of clocks make a bucket shorter than its width, or up to twice as long. */
   #bucketAfter(bucket: Expr): Expr {
     const context = this.#context;
     const { exprs } = context;
+    if (this.#isOfIntegers) return arithmetic('+', bucket, this.#width, context);
     const ahead = (widths: number): Expr => {
-      const stride = arithmetic('*', this.#width, exprs.constant(widths, DOUBLE), context);
+      const stride = arithmetic('*', this.#width, exprs.constant(widths, INT), context);
       return this.#bucketOf(coerced(arithmetic('+', bucket, stride, context), this.#time, context));
     };
-    const nearer = [0.5, 1].map(ahead).flatMap((one) => [exprs.call('>', [one, bucket]), one]);
-    return exprs.call('case', [...nearer, ahead(1.5)], bucket);
+    const ifLater = (one: Expr, otherwise: Expr): Expr =>
+      chosen(exprs.call('>', [one, bucket]), one, otherwise, exprs);
+    const later = ifLater(ahead(1), ahead(2));
+    // That may have passed over a short bucket.
+    return ifLater(this.#bucketOf(this.#justBefore(later)), later);
   }
 
-  /** The first and the last time to fill. */
-  #range(where: readonly Expr[]): Expr[] {
+  #range(where: readonly Expr[]): BucketRange {
     const { exprs, subqueryValues } = this.#context;
-    const { from, to } = splitByTime(where, [this.#time], exprs);
+    const { from, to } = this.#boundsIn(where);
     const [start, finish] = this.#bounds;
-    const inferred = (time: number, which: string): Expr => {
-      if (Math.abs(time) < MAX_TIME) return labelled(timeConstant(time, exprs), this.#time, exprs);
+    const required = (bound: Expr | undefined, which: string): Expr => {
+      if (bound !== undefined) return bound;
       // A plan that only describes the result lacks the values of parameters and subqueries.
-      if (from > to || subqueryValues === undefined) return exprs.constant(null, this.#time);
+      if (subqueryValues === undefined) return exprs.constant(null, this.#time);
       throw invalidGapFill(`has no ${which}: pass one, or bound the time in where`);
     };
-    return [
-      start ?? inferred(from, 'start'),
-      finish ? this.#justBefore(finish) : inferred(to, 'finish'),
-    ];
+    return {
+      first: this.#bucketOf(start ?? required(from, 'start')),
+      last: this.#bucketOf(finish ? this.#justBefore(finish) : required(to, 'finish')),
+    };
+  }
+
+  /** The first and the last time that the conditions allow; NULL if they allow none. */
+  #boundsIn(where: readonly Expr[]): Readonly<Record<'from' | 'to', Expr | undefined>> {
+    const { exprs } = this.#context;
+    if (this.#isOfIntegers) return integerRange(where, this.#time, this.#context);
+    const { from, to } = splitByTime(where, [this.#time], exprs);
+    const constant = (time: number): Expr | undefined => {
+      if (Math.abs(time) < MAX_TIME) return labelled(timeConstant(time, exprs), this.#time, exprs);
+      return from > to ? exprs.constant(null, this.#time) : undefined;
+    };
+    return { from: constant(from), to: constant(to) };
   }
 
   #justBefore(time: Expr): Expr {
     const { exprs } = this.#context;
-    return exprs.call('-', [time, exprs.constant(1, BIGINT)], time);
-  }
-
-  /** The value on the line from a group's row to the next. */
-  #between(value: Expr, nextValue: Expr, { own, next, filled }: Buckets): Expr {
-    const { exprs } = this.#context;
-    const share = exprs.call('/', [exprs.call('-', [filled, own]), exprs.call('-', [next, own])]);
-    const exact = exprs.call('+', [
-      value,
-      exprs.call('*', [exprs.call('-', [nextValue, value]), share]),
-    ]);
-    return exprs.call(
-      'cast',
-      [isFloatType(value.type) ? exact : exprs.call('round', [exact])],
-      value,
-    );
+    const one = exprs.constant(1, BIGINT);
+    if (this.#isOfIntegers) return arithmetic('-', time, one, this.#context);
+    return exprs.call('-', [time, one], time);
   }
 }
 
+/** The arguments after the time. */
+function optionsOf(
+  args: CallArguments,
+  isOfIntegers: boolean,
+  context: BindContext,
+): Readonly<Record<'zone' | 'start' | 'finish', Expr | undefined>> {
+  const options = args.positional.slice(2);
+  const positionalZone =
+    !isOfIntegers && startsWithZone(options, args) ? options.shift() : undefined;
+  const [start, finish, surplus] = options;
+  if (surplus !== undefined) throw invalidGapFill('of integers takes no zone');
+  const zone = optionOf(args, 'timezone', positionalZone);
+  return {
+    zone: zone === undefined || zone === positionalZone ? zone : argumentAs(zone, TEXT, context),
+    start: optionOf(args, 'start', start),
+    finish: optionOf(args, 'finish', finish),
+  };
+}
+
+function startsWithZone(options: readonly Expr[], { named }: CallArguments): boolean {
+  const [first] = options;
+  if (first === undefined) return false;
+  // Two options are the start and the finish, unless a name gives the finish.
+  if (options.length === 2) return named.has('finish');
+  return options.length === 3 || isZone(first) || isOffset(first);
+}
+
 /** The bucket of a group's row, those of its neighbours, and the one that it is repeated for. */
-type Buckets = Readonly<Record<'own' | 'previous' | 'next' | 'filled', Field>>;
+interface Buckets {
+  readonly own: Expr;
+  readonly previous: Field;
+  readonly next: Field;
+  readonly step: Field;
+}
 
 const ONE_ROW: LogicalNode = { kind: 'values', fields: [], rows: [[]] };

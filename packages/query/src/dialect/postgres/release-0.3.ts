@@ -59,6 +59,8 @@ export function bindAsIn03(expression: Expression, site: Site): Expr | undefined
         (TIME_FUNCTIONS.has(name) || name === 'time_bucket_gapfill')
       )
         throw needsPostgresResults(name);
+      if (expression.argumentNames !== undefined)
+        throw needsPostgresResults(`${name} with named options`);
       if (!isPlainCall(expression)) return undefined;
       if (!isNative)
         return POSTGRES_FUNCTIONS.get(name)?.(

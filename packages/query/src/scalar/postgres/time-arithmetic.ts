@@ -36,6 +36,7 @@ import {
   US_PER_SECOND,
 } from '../../types/interval.ts';
 import { dayOf } from './read-time.ts';
+import { zonedBucket } from './zoned-bucket.ts';
 import { steadyOffset, unknownZone, zoneNamed } from './zones.ts';
 
 const UTC = timeZone('UTC');
@@ -323,6 +324,7 @@ export const timeArithmetic: readonly ScalarFunction[] = [
     ),
     overTime: instantShape,
   },
+  zonedBucket,
   localDate,
   shift,
   between('pg difference', measureDays),
