@@ -175,8 +175,9 @@ function startQuery(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
   const { seriesChecks = [] } = plan;
   // A continuous query has no client to warn.
   const hasChecks = seriesChecks.length > 0 && run.environment.readsExpired !== true;
-  if (!hasChecks && run.seriesWarning === undefined) return startInVgroups(plan, run);
-  return startAfterChecks(plan, seriesChecks, run);
+  const isWarned = (run.seriesWarning ?? plan.warning) !== undefined;
+  if (!hasChecks && !isWarned) return startInVgroups(plan, run);
+  return startAfterChecks(plan, hasChecks ? seriesChecks : [], run);
 }
 
 /** A warning precedes the rows in most protocols, so the checks come first. */
@@ -192,7 +193,7 @@ async function startAfterChecks(
     run.seriesWarning ??= warning;
   }
   if (run.seriesWarning !== undefined) run.environment.change?.warnings.add(run.seriesWarning);
-  return withWarnings(await startInVgroups(plan, run), [run.seriesWarning]);
+  return withWarnings(await startInVgroups(plan, run), [run.seriesWarning, plan.warning]);
 }
 
 function startInVgroups(whole: QueryPlan, run: SelectRun): Promise<SelectResult> {

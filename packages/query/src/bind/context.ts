@@ -8,7 +8,7 @@ import type { PlanEnvironment } from '../types/metadata.ts';
 import type { Demand } from './demand.ts';
 import type { ExplicitSelect, Visibility } from './explicit-select.ts';
 import type { PlanReuse } from './plan-reuse.ts';
-import type { Scope } from './scope.ts';
+import type { FormerlyNamed, Scope } from './scope.ts';
 import type { SubqueryValues } from './subquery-values.ts';
 
 /** The state for binding one statement. */
@@ -179,7 +179,7 @@ export interface FilledGroups {
 }
 
 /** One column of a query's result. */
-export interface ResultField {
+export interface ResultField extends FormerlyNamed {
   readonly field: Field;
   readonly name: string;
   readonly visibility: Visibility;

@@ -5,6 +5,7 @@
 import { SqlType, countWork } from '@tdnode/common';
 import { expressionsOf, someExpression } from '@tdnode/sql';
 import type { Expression, SelectBranch, SelectStatement } from '@tdnode/sql';
+import type { FormerlyNamed } from './scope.ts';
 import { callsOf, isAggregated, ordinalOf } from './syntax.ts';
 
 /** Tells whether a column is needed, by its name in lower case. Undefined means that all are. */
@@ -87,4 +88,9 @@ function namesIn(expressions: readonly Expression[]): Set<string> {
   };
   for (const expression of expressions) someExpression(expression, visit);
   return names;
+}
+
+/** Whether a query's column is needed under its former name. */
+export function isFormerlyDemanded(demand: Demand, { formerName }: FormerlyNamed): boolean {
+  return formerName !== undefined && demand?.(formerName.toLowerCase()) === true;
 }

@@ -5,6 +5,7 @@
 import { invalidOperation } from '@tdnode/common';
 import type { Expression, LimitClause, OrderItem, SelectBranch, SelectItem } from '@tdnode/sql';
 import type { RowLimit } from '../types/metadata.ts';
+import type { FormerlyNamed } from './scope.ts';
 
 /**
  * `listed`: the column is in the select list. The others were added by the dialect, so ordinals in
@@ -14,7 +15,7 @@ import type { RowLimit } from '../types/metadata.ts';
 export type Visibility = 'listed' | 'added' | 'weak' | 'nameless';
 
 /** One column of the result: `*` and `last(a, b)` are expanded. */
-export interface ExplicitItem extends SelectItem {
+export interface ExplicitItem extends SelectItem, FormerlyNamed {
   readonly name: string;
   readonly visibility: Visibility;
   readonly isComputed: boolean;

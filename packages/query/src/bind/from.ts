@@ -10,7 +10,7 @@ import { BOOL } from '../scalar/value-types.ts';
 import type { Listing, PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import type { BindContext, ResultField } from './context.ts';
 import { isDemanded, type Demand } from './demand.ts';
-import { Scope } from './scope.ts';
+import { addFormerNames, Scope } from './scope.ts';
 import type { ScopeColumn, ScopeMember } from './scope.ts';
 import { withStorageTypes } from './storage-types.ts';
 
@@ -180,8 +180,9 @@ export function resultMember(
 ): ScopeMember {
   const time = firstTimeOf(node);
   const timeAt = columns.findIndex(({ field }) => field === time);
-  const star = columns.map(({ field, name, visibility }, i): ScopeColumn => ({
+  const star = columns.map(({ field, name, formerName, visibility }, i): ScopeColumn => ({
     name: visibility === 'nameless' ? '' : name,
+    formerName,
     expr: field,
     role: i === timeAt ? 'time' : 'column',
   }));
@@ -193,6 +194,7 @@ export function resultMember(
   // Unquoted names are lowercased, so a column is also found by its lowercase name.
   const names = new Map(byRank.map((column) => [column.name.toLowerCase(), column]));
   for (const column of byRank) names.set(column.name, column);
+  addFormerNames(names, star);
   names.delete('_c0');
   if (timeAt >= 0) nameTime(names, star[timeAt]!);
   return { qualifier, names, star };

@@ -5,10 +5,10 @@
 import { SCHEMALESS_TIME, invalidOperation } from '@tdnode/common';
 import { asLiterals, printExpression, someExpression } from '@tdnode/sql';
 import type { Call, Expression, SelectBranch, SelectItem, Star } from '@tdnode/sql';
-import { isDemanded, type Demand } from './demand.ts';
+import { isDemanded, isFormerlyDemanded, type Demand } from './demand.ts';
 import type { ExplicitItem, ExplicitSelect } from './explicit-select.ts';
 import { bareInvalid } from './refuse.ts';
-import type { Scope, ScopeColumn } from './scope.ts';
+import type { FormerlyNamed, Scope, ScopeColumn } from './scope.ts';
 import {
   bareName,
   definitionOf,
@@ -100,7 +100,11 @@ export function itemOfKey(
 
 function expandStar(item: SelectItem, star: Star, scope: Scope, demand: Demand): ExplicitItem[] {
   return starOf(star, scope)
-    .filter(({ name, expr }, at) => isDemanded(demand, shortened(name), expr.type, at))
+    .filter(
+      (column, at) =>
+        isDemanded(demand, shortened(column.name), column.expr.type, at) ||
+        isFormerlyDemanded(demand, column),
+    )
     .map((column) => explicit(item, scope.pin(column, item), column.name, column.role === 'tag'));
 }
 
@@ -116,7 +120,8 @@ function expand(
   if (expression.kind === 'call' && expression.name === 'cols' && expression.args.length > 1)
     return expandCols(item, expression, scope);
   const column = scope.find(expression);
-  const own = column === undefined || column.role === 'tbname' ? text : column.name;
+  const own =
+    column === undefined || column.role === 'tbname' ? text : nameAsWritten(column, expression);
   const isTs = expression.kind === 'column' && expression.name === SCHEMALESS_TIME;
   const name = alias ?? (isTs ? SCHEMALESS_TIME : own);
   return [
@@ -127,6 +132,12 @@ function expand(
       column === undefined ? isComputed(expression, isGrouped) : column.role === 'tag',
     ),
   ];
+}
+
+/** A column that is selected by its former name keeps that. */
+function nameAsWritten({ name, formerName }: ScopeColumn, reference: Expression): string {
+  if (formerName === undefined || reference.kind !== 'column') return name;
+  return reference.name.toLowerCase() === formerName.toLowerCase() ? formerName : name;
 }
 
 function starOf(expression: Star, scope: Scope): readonly ScopeColumn[] {
@@ -216,16 +227,17 @@ function isComputed(expression: Expression, isGrouped: boolean): boolean {
 }
 
 function explicit(
-  item: SelectItem,
+  item: SelectItem & FormerlyNamed,
   expression: Expression,
   name: string,
   computed: boolean,
 ): ExplicitItem {
-  const { alias, text, start, end } = item;
+  const { alias, text, formerName, start, end } = item;
   return {
     expression,
     alias,
     text,
+    formerName,
     start,
     end,
     name: shortened(name),
@@ -235,7 +247,7 @@ function explicit(
 }
 
 /** The longest column name; 2.1.2 truncates longer ones. */
-const NAME_BYTES_MAX = 64;
+export const NAME_BYTES_MAX = 64;
 /** The most UTF-8 bytes per UTF-16 code unit. */
 const UNIT_BYTES_MAX = 3;
 

@@ -15,19 +15,19 @@ import { literalText } from '../scalar/literals.ts';
 import { spellingOf } from './comparison.ts';
 import { plainSite, type BindContext } from './context.ts';
 import { bindExpression } from './expression.ts';
-import { shortened } from './items.ts';
-import type { Scope, ScopeColumn } from './scope.ts';
+import { pivotNames } from './pivot-names.ts';
+import type { FormerlyNamed, Scope, ScopeColumn } from './scope.ts';
 import { both, definitionOf, hasAggregate, mentionsColumns, nullTest } from './syntax.ts';
 
 /** No select has more items. */
 export const MAX_PIVOT_COLUMNS = 4096;
-/** The work of copying a syntax node, or of trying a name; see `countWork`. */
+/** The work of copying a syntax node; see `countWork`. */
 const NODE_UNITS = 50;
 const INVALID = 'invalid pivot';
 
-/** The rows of one value, or of one combination of values, and the name of their columns. */
+/** The rows of one value, or of one combination of values, and the name of each value. */
 interface Heading {
-  readonly name: string;
+  readonly names: readonly string[];
   readonly condition: Expression;
 }
 
@@ -55,24 +55,26 @@ export function selectOfPivot(
       `it would have ${count} columns, and may have 1 to ${MAX_PIVOT_COLUMNS}`,
     );
 
-  const names = new UniqueNames();
-  const itemOf = (expression: Expression, name: string): SelectItem => {
-    const alias = names.add(name);
-    return { expression, alias, text: alias, start: expression.start, end: expression.end };
-  };
-  const items = keys.map(({ expression, alias }) =>
-    itemOf(expression, alias ?? scope.find(expression)?.name ?? textOf(expression)),
-  );
-  const suffixes = aggregates.map(({ expression, alias }) =>
-    alias === undefined && aggregates.length === 1
-      ? ''
-      : `_${shortened(alias ?? textOf(expression))}`,
-  );
   const headings = count === keys.length ? [] : lists.reduce(combined);
-  for (const { name, condition } of headings)
-    for (const [at, { expression }] of aggregates.entries())
-      items.push(itemOf(withCondition(expression, condition), name + suffixes[at]));
-  return { ...branch, items, groupBy: keys.map(({ expression }) => expression) };
+  const names = pivotNames({
+    keys: keys.map(
+      ({ expression, alias }) => alias ?? scope.find(expression)?.name ?? textOf(expression),
+    ),
+    headings: headings.map((heading) => heading.names),
+    aggregates: aggregates.map(({ expression, alias }) =>
+      aggregates.length === 1 ? alias : (alias ?? textOf(expression)),
+    ),
+  });
+  const groupBy = keys.map(({ expression }) => expression);
+  const cells = headings.flatMap(({ condition }) =>
+    aggregates.map(({ expression }) => withCondition(expression, condition)),
+  );
+  const items = [...groupBy, ...cells].map((expression, at): SelectItem & FormerlyNamed => {
+    const { name, formerName } = names[at]!;
+    const { start, end } = expression;
+    return { expression, alias: name, text: name, formerName, start, end };
+  });
+  return { ...branch, items, groupBy };
 }
 
 function textOf(expression: Expression): string {
@@ -137,7 +139,7 @@ function headingsOf(
       value.kind === 'null'
         ? nullTest(subject, false)
         : { kind: 'binary', op: '=', left: subject, right: value, start, end };
-    return { name: shortened(alias ?? nameOfValue(value)) || "''", condition };
+    return { names: [(alias ?? nameOfValue(value)) || "''"], condition };
   });
 }
 
@@ -190,28 +192,8 @@ function valuesOf(query: Subquery, scope: Scope, context: BindContext): PivotIte
 function combined(firsts: readonly Heading[], seconds: readonly Heading[]): Heading[] {
   return firsts.flatMap((first) =>
     seconds.map((second) => ({
-      name: `${first.name}_${second.name}`,
+      names: [...first.names, ...second.names],
       condition: both(first.condition, second.condition),
     })),
   );
-}
-
-/** Adds `_1`, `_2` and so on to names that repeat. Case is ignored, as unquoted names ignore it. */
-class UniqueNames {
-  /** By a name in lower case: the last number that was added to it. */
-  readonly #taken = new Map<string, number>();
-
-  add(wanted: string): string {
-    let name = shortened(wanted);
-    const base = name.toLowerCase();
-    while (this.#taken.has(name.toLowerCase())) {
-      countWork(NODE_UNITS);
-      const number = this.#taken.get(base)! + 1;
-      this.#taken.set(base, number);
-      const suffix = `_${number}`;
-      name = shortened(wanted, suffix.length) + suffix;
-    }
-    this.#taken.set(name.toLowerCase(), 0);
-    return name;
-  }
 }

@@ -252,12 +252,14 @@ function fillGaps(
 ): Filled | undefined {
   const gaps = binder.added?.fill(aggregate, where.conditions);
   if (gaps === undefined) return undefined;
-  if (select.having !== undefined || binder.resultSubqueries.ties.length > 0)
+  const { node, lift } = gaps;
+  // A subquery may use the other keys, which filling leaves as they are.
+  const isFilled = (tie: Expr): boolean => lift(binder.lift(tie)) !== binder.lift(tie);
+  if (select.having !== undefined || binder.resultSubqueries.ties.some(isFilled))
     throw invalidOperation(
       'invalid expression',
       'filled gaps can be tested only in an outer query, not by having or a subquery',
     );
-  const { node, lift } = gaps;
   return {
     node,
     having: [],
@@ -409,10 +411,13 @@ function distinctOf(
 }
 
 function resultField(item: ExplicitItem, expr: Expr, site: Site): ResultField {
-  const { name, visibility, isComputed, expression } = item;
+  const { name, alias, visibility, isComputed, expression } = item;
+  const source = alias === undefined ? site.scope.find(expression) : item;
+  const formerName = source?.name === name ? source.formerName : undefined;
   return {
     field: newField(name, expr, meaningAt({ written: expression, value: expr }, site)),
     name,
+    formerName,
     visibility,
     isComputed: isComputed && expr.type === SqlType.DOUBLE,
   };

@@ -2,7 +2,13 @@ import type { FromItem, FromSelect, SelectBranch, SelectStatement } from '@tdnod
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import type { BindContext, BoundQuery, Sources } from './context.ts';
 import { copyQuery } from './copy-query.ts';
-import { demandOfStars, hasOptionalStars, isDemanded, type Demand } from './demand.ts';
+import {
+  demandOfStars,
+  hasOptionalStars,
+  isDemanded,
+  isFormerlyDemanded,
+  type Demand,
+} from './demand.ts';
 
 /**
  * Binds the subqueries, views and common table expressions of one statement's `from` clauses. Each is
@@ -28,8 +34,10 @@ export class SourceQueries implements Sources {
     const query = known ?? context.bindQuery(select, undefined, ofStars);
     if (ofStars === undefined) this.#bound.set(select, query);
     const columns = query.columns.filter(
-      ({ name, field }, at) =>
-        at < (names?.length ?? 0) || isDemanded(demand, name, field.type, at),
+      (column, at) =>
+        at < (names?.length ?? 0) ||
+        isDemanded(demand, column.name, column.field.type, at) ||
+        isFormerlyDemanded(demand, column),
     );
     const narrow = { ...query, columns };
     return known === undefined ? narrow : copyQuery(narrow, context.exprs);

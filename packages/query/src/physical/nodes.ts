@@ -35,6 +35,8 @@ export interface QueryPlan {
   readonly isReusable?: true;
   /** The planner has asked for its result, and cannot do without it. */
   readonly isRequired?: true;
+  /** A warning that does not depend on the data. */
+  readonly warning?: string;
   readonly seriesChecks?: readonly SeriesCheck[];
 }
 

@@ -2,6 +2,7 @@
 import { boundedSteps, countWork } from '@tdnode/common';
 import type { ParameterTypes, SelectStatement } from '@tdnode/sql';
 import type { BindContext, ResultField } from '../bind/context.ts';
+import { cutNamesWarning } from '../bind/pivot-names.ts';
 import { PlanReuse } from '../bind/plan-reuse.ts';
 import { bindContext, bindInSteps } from '../bind/query.ts';
 import { withNullTypes, withStorageTypes } from '../bind/storage-types.ts';
@@ -75,7 +76,7 @@ function* stepsOf(
   };
   const checked = (plan: QueryPlan, rewritten: readonly LogicalNode[]): QueryPlan => {
     const seriesChecks = rewritten.flatMap((node) => seriesChecksOf(node, exprs, lowered));
-    return seriesChecks.length === 0 ? plan : { ...plan, seriesChecks };
+    return seriesChecks.length === 0 ? plan : { seriesChecks, ...plan };
   };
   const planned = (node: LogicalNode, wanted: readonly Expr[]): QueryPlan => {
     const rewritten = rewrite(node);
@@ -94,11 +95,13 @@ function* stepsOf(
   const query = select.keepsLogicalTypes ? bound : withStorageTypes(bound, context);
   const columns = query.columns.map(planColumnOf);
   const fields = query.columns.map(({ field }) => field);
+  const warning = cutNamesWarning(query.columns);
+  const common = { columns, precision, memoryBudgetBytes, ...(warning && { warning }) };
   const { node } = query;
   if (node.kind !== 'set' || node.operator !== 'union') {
     const rewritten = rewrite(yield* arranged(node, fields));
     const root = lowering.lower(rewritten, fields);
-    const plan = checked({ columns, precision, root, memoryBudgetBytes }, [rewritten]);
+    const plan = checked({ root, ...common }, [rewritten]);
     return isPlain && isReusable(rewritten, context) ? { isReusable: true, ...plan } : plan;
   }
   const inputs: PhysicalNode[] = [];
@@ -111,7 +114,7 @@ function* stepsOf(
     yield [];
   }
   const root: PhysicalNode = { kind: 'set', operator: 'union', all: true, inputs, columns };
-  return checked({ columns, precision, root, memoryBudgetBytes }, branches);
+  return checked({ root, ...common }, branches);
 }
 
 /** Whether the where clause is all of the scan's filter, and nothing else differs between runs. */
