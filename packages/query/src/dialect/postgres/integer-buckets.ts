@@ -4,7 +4,7 @@ import { isOpenParameter } from '../../bind/open-parameters.ts';
 import type { Expr } from '../../logical/expr.ts';
 import { badArgument } from '../../scalar/literals.ts';
 import { isIntegerText } from '../../scalar/postgres/read-value.ts';
-import { BIGINT, typeOf } from '../../scalar/value-types.ts';
+import { BIGINT, isNullLiteral, typeOf } from '../../scalar/value-types.ts';
 import { coerced, unified } from './coercion.ts';
 import { untypedText } from './literals.ts';
 import { arithmetic } from './operators.ts';
@@ -13,7 +13,7 @@ import { categoryOf, isOpen, isWhole } from './type-rules.ts';
 
 /** Whether a call has buckets of numbers. With an interval as the width, a number is a time in ticks. */
 export function isNumberBucket(width: Expr, value: Expr): boolean {
-  if (isOpenParameter(width)) return categoryOf(value) === 'number';
+  if (isOpenParameter(width) || isNullLiteral(width)) return categoryOf(value) === 'number';
   return isNumberOrDigits(width) && isNumberOrDigits(value);
 }
 
