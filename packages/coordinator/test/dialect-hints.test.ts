@@ -17,11 +17,11 @@ const stateNow = async () => [
 ];
 
 test.each<[Dialect, Dialect, string]>([
-  [2, 3, 'select diff(v) from m'],
+  [2, 3, 'select s * 2 from m'],
   [2, 3, 'explain select s + 1 from a'],
   [2, 3, "select v from a where ts > '2025-03-10 05:00'"],
   [2, 3, 'select count(*) from a interval(1a)'],
-  [2, 3, 'create view w as select diff(v) as step from m'],
+  [2, 3, 'create view w as select s * 2 as twice from m'],
   [2, 3, "insert into a values ('2025-03-10 05:00', 1, 'x')"],
   [2, 3, "insert into b using m tags (2, '1') values (today(), 1, 'x')"],
   [2, 3, "create table c using m tags ('1.5', true)"],
@@ -44,7 +44,10 @@ test.each<[Dialect, Dialect, string]>([
 
 test.each([
   'selec 1',
-  'select diff(v), nothing from m',
+  'select s * 2, nothing from m',
+  // Dialect 3 would accept these, but mix the tables.
+  'select diff(v) from m',
+  'select irate(v) from m group by g',
   "insert into a values ('2025-03-10 05:00', 'x', 'x')",
   "create table z using m tags ('x', true)",
   'create view twice as select v, v from a',
