@@ -33,6 +33,7 @@ export const scalarName = nameFrom({
     pg round integer, pg rpad, pg rtrim,
     pg shift, pg sinh, pg split_part, pg sqrt, pg substr, pg tanh, pg time to_char, pg to_hex,
     pg translate, pg trunc, pg width_bucket, pg write, row value`),
+  [Level.zonedBuckets]: names(`pg zoned bucket`),
 });
 
 /** From this level on, vnodes can compute any expression. */
@@ -59,4 +60,5 @@ export const aggregateName = nameFrom({
   [Level.rollupCoverage]: names(`
     bottom or null, elapsed sliding, increase_within, sample or null, sum or null, top or null,
     twa sliding, twa_area, value at mode`),
+  [Level.seriesRates]: names(`rate by series`),
 });

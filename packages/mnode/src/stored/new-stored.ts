@@ -44,6 +44,8 @@ function checkSelects(context: Context, statement: CreateStored): void {
       requireLevel(context, Level.pivot, 'a stored last_row with a filter');
     if (branch.from.some((item) => item.kind === 'subquery' && item.isLateral))
       requireLevel(context, Level.lateralJoins, 'a stored lateral join');
+    if (expressionsOf(branch).some((one) => someExpression(one, hasBucketOptions)))
+      requireLevel(context, Level.namedArguments, 'a stored call with named arguments');
     if (branch.pivot === undefined) continue;
     requireLevel(context, Level.pivot, 'a stored pivot');
     if (branch.pivot.lists.some((list) => list.query !== undefined))
@@ -56,4 +58,11 @@ function checkSelects(context: Context, statement: CreateStored): void {
 
 function isFilteredLastRow(part: Expression): boolean {
   return part.kind === 'call' && part.name === 'last_row' && part.filter !== undefined;
+}
+
+/** Other named arguments are stored by position, which older dnodes read. */
+function hasBucketOptions(part: Expression): boolean {
+  if (part.kind !== 'call') return false;
+  const isCarried = part.name === 'locf' || part.name === 'interpolate';
+  return part.argumentNames !== undefined || (isCarried && part.args.length > 1);
 }

@@ -35,6 +35,17 @@ export interface QueryPlan {
   readonly isReusable?: true;
   /** The planner has asked for its result, on which the meaning of the statement may depend. */
   readonly isRequired?: true;
+  /** A warning that does not depend on the data. */
+  readonly warning?: string;
+  readonly seriesChecks?: readonly SeriesCheck[];
+}
+
+/** Finds out whether calls such as `irate` meet several series in one group. */
+export interface SeriesCheck {
+  /** The function of each call. */
+  readonly names: readonly string[];
+  /** Gives a row for each series of each group, ordered by group: its keys, then each call's number of values. */
+  readonly plan: QueryPlan;
 }
 
 export type PhysicalNode =
