@@ -1,7 +1,7 @@
 /** Types shared by the parts of the binder. */
 import type { Call, Expression, FromSelect, SelectBranch, SelectStatement } from '@tdnode/sql';
 import type { FunctionDefinition } from '../functions/aggregator.ts';
-import type { Expr, Exprs, Field } from '../logical/expr.ts';
+import type { Expr, Exprs, Field, Named } from '../logical/expr.ts';
 import type { AggregateNode, LogicalNode } from '../logical/nodes.ts';
 import type { ValueType } from '../scalar/scalar-function.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
@@ -22,7 +22,7 @@ export interface BindContext {
   /** Undefined if the plan only describes the result, and will not run. */
   readonly subqueryValues: SubqueryValues | undefined;
   readonly sources: Sources;
-  /** Binds a subquery. Its `where` may use the names of `outer`, and its stars stand for `ofStars`. */
+  /** Binds a subquery. Its `where` and its items may use the names of `outer`, and its stars stand for `ofStars`. */
   readonly bindQuery: (select: SelectStatement, outer?: Scope, ofStars?: Demand) => BoundQuery;
 }
 
@@ -131,6 +131,8 @@ export interface BoundQuery {
   readonly correlation: readonly Expr[];
   /** The conditions are over the rows below the query's aggregate or limit; see `dependent-join.ts`. */
   readonly isDependent?: true;
+  /** If the columns use outer fields: `node` lacks them, and the caller computes them after its join. */
+  readonly afterJoin?: { readonly values: readonly Named[]; readonly isMatched: Field };
   /** Of a correlated aggregate without groups; `node` then is only the aggregate. */
   readonly onlyRow: OnlyRow | undefined;
 }

@@ -97,7 +97,7 @@ class JoinTree {
     const item = this.#select.from[at] as FromSelect;
     const query = this.#context.bindQuery(item.select, left);
     const relation = relationOf(item, query, true);
-    if (query.correlation.length === 0) return this.#counted(relation);
+    if (query.correlation.length === 0 && !isPerRow(query)) return this.#counted(relation);
     if (isCounted(relation, this.#select))
       throw invalidOperation(
         'invalid expression',

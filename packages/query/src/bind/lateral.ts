@@ -4,7 +4,7 @@
  */
 import { invalidOperation } from '@tdnode/common';
 import type { Expr, Exprs, Named } from '../logical/expr.ts';
-import { filtered, type LimitNode, type LogicalNode } from '../logical/nodes.ts';
+import { filtered, joined, type LimitNode, type LogicalNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import { comparisonsIn } from './asof-direction.ts';
 import type { BindContext, BoundQuery } from './context.ts';
@@ -19,8 +19,8 @@ interface RowsOfLateral extends DependentRows {
 }
 
 /** Whether a correlated subquery cannot simply be joined on its conditions. */
-export function isPerRow({ onlyRow, isDependent }: BoundQuery): boolean {
-  return onlyRow !== undefined || isDependent === true;
+export function isPerRow({ onlyRow, afterJoin, isDependent }: BoundQuery): boolean {
+  return (onlyRow ?? afterJoin) !== undefined || isDependent === true;
 }
 
 /** The inner or left join of such a subquery. Throws TaosError. */
@@ -59,13 +59,19 @@ export function joinPerRow(
 }
 
 function rowsOf(query: BoundQuery, isLeft: boolean, exprs: Exprs): RowsOfLateral {
-  const { node, columns, correlation, onlyRow } = query;
+  const { node, columns, correlation, onlyRow, afterJoin } = query;
   const condition = exprs.and(correlation);
   if (onlyRow !== undefined)
     return {
       join: (left) => onlyRow.join(left, condition),
       isMatched: onlyRow.exists === exprs.boolean(true) ? undefined : onlyRow.exists,
       outputs: columns.map(({ field }, i) => ({ field, expr: onlyRow.values[i]! })),
+    };
+  if (afterJoin !== undefined)
+    return {
+      join: (left) => joined(isLeft ? 'left' : 'inner', left, node, condition),
+      isMatched: isLeft ? afterJoin.isMatched : undefined,
+      outputs: afterJoin.values,
     };
   if (node.kind !== 'project') throw unsupportedCorrelation();
   const { input, outputs } = node;

@@ -61,6 +61,8 @@ export class Scope {
   readonly members: readonly ScopeMember[];
   /** The stored table, if it is the only item of the `from` clause. */
   readonly table: PlanTable | undefined;
+  /** Of a subquery: the names of the enclosing select, which `find` and `resolve` do not search. */
+  outer: Scope | undefined;
   /**
    * The columns that `join … using` has merged. They hide the members' columns of the same name,
    * unless those are qualified.
@@ -70,7 +72,6 @@ export class Scope {
   readonly #pinned: ScopeColumn[] = [];
   #time: ScopeColumn | undefined;
   #isTimeNameTaken = false;
-  #outer: Scope | undefined;
 
   constructor(members: readonly ScopeMember[], table?: PlanTable, merges?: Merges) {
     this.members = members;
@@ -158,10 +159,10 @@ export class Scope {
         `several tables have a column ${name}: write table.${name}`,
         reference.start,
       ).withCode3(ErrorCode3.PAR_AMBIGUOUS_COLUMN);
-    if (this.#outer?.has(reference) === true)
+    if (this.outer?.has(reference) === true)
       throw invalidOperation(
         reason,
-        `a subquery can use the outer column ${name} only in its where clause`,
+        `a subquery can use the outer column ${name} only in where and in its select list, outside aggregates`,
         reference.start,
       );
     if (!this.hasDatabaseOf(reference))
@@ -178,11 +179,6 @@ export class Scope {
     throw invalidOperation(reason, `${owner} has no column ${name}`, reference.start).withCode3(
       ErrorCode3.PAR_INVALID_COLUMN,
     );
-  }
-
-  /** For the error about a name that belongs to the enclosing select. */
-  noteOuter(outer: Scope | undefined): void {
-    this.#outer = outer;
   }
 
   /** `_ts` stands for a time column `ts`, unless the select list defines an alias `_ts` in other terms. */

@@ -1,7 +1,7 @@
 import { invalidOperation } from '@tdnode/common';
 import type { Call, ColumnReference, Expression, OrderItem } from '@tdnode/sql';
 import { findFunction } from '../functions/table.ts';
-import type { Expr } from '../logical/expr.ts';
+import { fieldsIn, type Expr, type Field } from '../logical/expr.ts';
 import type { SortKey } from '../logical/nodes.ts';
 import { ALL_TIME, timeConstant } from '../logical/ranges.ts';
 import { MAX_TIME } from '../types/all-time.ts';
@@ -57,6 +57,8 @@ export class SelectBinder {
   joinWindow: { readonly row: Expr; readonly time: Expr } | undefined;
   /** Whether an expression needs the rows' times. */
   usesTime = false;
+  /** The fields of the enclosing select that the results use. */
+  readonly outerFields = new Set<Field>();
   readonly #select: ExplicitSelect;
   readonly #context: BindContext;
   readonly #scope: Scope;
@@ -184,7 +186,15 @@ export class SelectBinder {
         ? this.#aliased(reference)
         : undefined;
     if (aliased !== undefined) return this.item(aliased);
-    return isColumn ? undefined : this.#pseudoColumn(reference);
+    if (isColumn) return undefined;
+    return this.#pseudoColumn(reference) ?? this.#outerColumn(reference);
+  }
+
+  #outerColumn(reference: ColumnReference): Expr | undefined {
+    const column = this.#scope.outer?.find(reference);
+    if (column === undefined) return undefined;
+    for (const field of fieldsIn([column.expr])) this.outerFields.add(field);
+    return column.expr;
   }
 
   /** Whether the select's window clause or `range` defines the name. It then hides a column of the input. */

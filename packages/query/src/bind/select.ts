@@ -32,6 +32,7 @@ import type { SelectParts } from './grouping.ts';
 import { expandedSelect } from './items.ts';
 import { bindFrom, type BoundFrom } from './join.ts';
 import { hasOneRow, onlyRowOf } from './only-row.ts';
+import { withValuesAfterJoin } from './outer-values.ts';
 import { selectOfPivot } from './pivot.ts';
 import type { Scope } from './scope.ts';
 import { SelectBinder } from './select-binder.ts';
@@ -52,21 +53,29 @@ interface Results {
   readonly orderBy: readonly SortKey[];
 }
 
-/** Binds a select; its `where` may use the names of `outer`. Throws TaosError. */
+/** Binds a select; its `where` and its items may use the names of `outer`. Throws TaosError. */
 export function bindSelect(
   branch: SelectBranch,
   context: BindContext,
   outer: Scope | undefined,
   ofStars: Demand,
 ): BoundQuery {
-  const { exprs, dialect } = context;
   const from = bindFrom(branch, context, demandOf(branch, ofStars));
   const { scope } = from;
-  scope.noteOuter(outer);
+  scope.outer = outer;
   const { select, axis } = explicitOver(from, branch, context, outer !== undefined, ofStars);
   const binder = new SelectBinder(select, scope, context);
-  const parts: SelectParts = { select, from, binder, context };
-  const where = context.reuse.rebound(() => bindWhere(select.where, binder.rows, outer));
+  const query = bindStages({ select, from, binder, context }, axis);
+  const { outerFields } = binder;
+  return outerFields.size === 0 ? query : withValuesAfterJoin(query, outerFields, context.exprs);
+}
+
+/** The stages after `from`. */
+function bindStages(parts: SelectParts, axis: TimeAxis | undefined): BoundQuery {
+  const { select, from, binder, context } = parts;
+  const { exprs, dialect } = context;
+  const { scope } = from;
+  const where = context.reuse.rebound(() => bindWhere(select.where, binder.rows, scope.outer));
   context.reuse.where = where.conditions;
   const split = bindTimeRange(from, axis, where.conditions, context);
   const source = binder.rowSubqueries.pending()(select.tagsOnly ? tagScan(from) : from.node);

@@ -11,7 +11,7 @@ import { BOOL, NULL } from '../scalar/value-types.ts';
 import type { BindContext, BoundQuery, OnlyRow, Site } from './context.ts';
 import { comparable } from './conversions.ts';
 import { NO_COLUMNS } from './demand.ts';
-import { dependentJoin, unsupportedCorrelation } from './dependent-join.ts';
+import { dependentJoin, onlyIf, unsupportedCorrelation } from './dependent-join.ts';
 import { bindExpression } from './expression.ts';
 import type { Scope } from './scope.ts';
 import { conjunctsIn, fieldsOfRow } from './syntax.ts';
@@ -106,8 +106,13 @@ export function bindSubquery(
   }
   if (expression.kind === 'subquery') return { ...bindScalar(query, condition, exprs), ties };
   if (query.isDependent) throw unsupportedCorrelation();
-  const test = expression.kind === 'inSubquery' ? lift(testOf(expression, query, site)) : undefined;
-  const right = condition === undefined ? decidingRows(expression, query, exprs) : query.node;
+  const inlineValues = exprs.inliner(query.afterJoin?.values ?? []);
+  const test =
+    expression.kind === 'inSubquery'
+      ? lift(inlineValues(testOf(expression, query, site)))
+      : undefined;
+  const isAlone = condition === undefined && query.afterJoin === undefined;
+  const right = isAlone ? decidingRows(expression, query, exprs) : query.node;
   // Where NULL counts as false, the fields of a row value can be keys of the join.
   const hasKeys =
     expression.kind === 'inSubquery' &&
@@ -134,15 +139,20 @@ function bindScalar(
   exprs: Exprs,
 ): Omit<BoundSubquery, 'ties'> {
   const value = onlyColumn(query);
-  const { node } = query;
+  const { node, afterJoin } = query;
   if (query.isDependent) return dependentJoin(node, value, condition, exprs);
-  const literal = literalOf(query);
+  const literal = afterJoin === undefined ? literalOf(query) : undefined;
   if (literal !== undefined) return { value: literal, join: undefined };
   const right = condition === undefined ? firstRows(node, 2) : node;
-  return { value, join: (rows) => joined('single', rows, right, condition) };
+  const join = (rows: LogicalNode): LogicalNode => joined('single', rows, right, condition);
+  if (afterJoin === undefined) return { value, join };
+  return {
+    value: onlyIf(afterJoin.isMatched, exprs.inliner(afterJoin.values)(value), exprs),
+    join,
+  };
 }
 
-/** Binds the select of a subquery, whose `where` may use the names of `outer`. */
+/** Binds the select of a subquery, which may use the names of `outer`. */
 export function bindQueryOf(
   { kind, select }: Subquery | InSubquery,
   outer: Scope,

@@ -36,6 +36,18 @@ export function fieldsOf(node: LogicalNode): Field[] {
   }
 }
 
+/** The fields that any part of a plan reads, whatever its kind of node. */
+export function fieldsReadIn(plan: object): ReadonlySet<object> {
+  const parts = new Set<object>([plan]);
+  for (const part of parts)
+    for (const [name, value] of Object.entries(part) as [string, unknown][]) {
+      const isDefinition = name === 'field' || name === 'sources' || name === 'table';
+      if (typeof value !== 'object' || value === null || isDefinition) continue;
+      if (name !== 'rows' && name !== 'value') parts.add(value);
+    }
+  return parts;
+}
+
 /** Whether the expression is a field of the node that is never NULL. */
 export function isNeverNull(node: LogicalNode, expr: Expr): boolean {
   switch (node.kind) {

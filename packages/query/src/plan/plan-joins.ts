@@ -9,7 +9,7 @@ import { joinKeysOf } from '../logical/join-keys.ts';
 import { joinPeriodsOf } from '../logical/join-periods.ts';
 import { aggregated, inputsOf, limited, mapInputs, nodesOf } from '../logical/nodes.ts';
 import type { JoinNode, LogicalNode, ScanNode, ValuesNode } from '../logical/nodes.ts';
-import { fieldsOf } from '../logical/properties.ts';
+import { fieldsOf, fieldsReadIn } from '../logical/properties.ts';
 import { countable, expectedRows } from '../logical/sizes.ts';
 import type { QueryPlan } from '../physical/nodes.ts';
 import { aggregateBelowJoin } from '../rules/aggregate-below-join.ts';
@@ -77,18 +77,6 @@ function* countRows(
   return new Map(
     scans.map((scan, i) => [scan, Number(results[i]?.[0]?.[0] ?? 0) * counted[i]!.share]),
   );
-}
-
-/** The fields that any part of a plan reads, whatever its kind of node. */
-function fieldsReadIn(plan: object): ReadonlySet<object> {
-  const parts = new Set<object>([plan]);
-  for (const part of parts)
-    for (const [name, value] of Object.entries(part) as [string, unknown][]) {
-      const isDefinition = name === 'field' || name === 'sources' || name === 'table';
-      if (typeof value !== 'object' || value === null || isDefinition) continue;
-      if (name !== 'rows' && name !== 'value') parts.add(value);
-    }
-  return parts;
 }
 
 interface Tools {

@@ -58,9 +58,10 @@ function firstRows(dice: Dice, isLeft: boolean): Lateral {
   const order = dice.pick(['r.ts desc', 'r.ts desc', 'r.ts', 'r.i nulls last, r.ts desc']);
   const offset = (isKeyed || !isLeft) && dice.chance(0.2) ? ' offset 1' : '';
   const table = isBySite ? 'sd' : 'sb';
+  const otherwise = dice.pick(['7', '7', 'e.k']);
   return {
-    subquery: sql`select r.i x, coalesce(r.k, 7) y, r.ts t from ${table} r where ${where} order by ${order} limit ${dice.between(1, 3)}${offset}`,
-    takesCondition: isKeyed,
+    subquery: sql`select r.i x, coalesce(r.k, ${otherwise}) y, r.ts t from ${table} r where ${where} order by ${order} limit ${dice.between(1, 3)}${offset}`,
+    takesCondition: isKeyed && otherwise === '7',
   };
 }
 
@@ -68,8 +69,9 @@ function aggregates(dice: Dice): Lateral {
   const hasKeysOnly = dice.chance(0.6);
   const where = conditions(dice, hasKeysOnly ? KEYS : OTHER_LINKS);
   const rest = hasKeysOnly ? dice.pick(['', '', ' having count(*) > 3', ' group by r.b']) : '';
+  const otherwise = dice.pick(['7', '7', 'e.k']);
   return {
-    subquery: sql`select count(*) x, coalesce(sum(r.i), 7) y, max(r.ts) t from sa r where ${where}${rest}`,
-    takesCondition: rest.includes('group by'),
+    subquery: sql`select count(*) x, coalesce(sum(r.i), ${otherwise}) y, max(r.ts) t from sa r where ${where}${rest}`,
+    takesCondition: rest.includes('group by') && otherwise === '7',
   };
 }

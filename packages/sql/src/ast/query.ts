@@ -145,7 +145,7 @@ export interface FromSelect extends Span {
   readonly db?: string;
   /** New names for its first columns. */
   readonly columns?: readonly string[];
-  /** `lateral`: its `where` may use the columns of the items before it. */
+  /** `lateral`: it may use the columns of the items before it. */
   readonly isLateral?: true;
   readonly join?: JoinClause;
 }
