@@ -9,6 +9,8 @@ export interface StatedZone {
   readonly zone?: TimeZone | undefined;
   /** The offsets that it may then stand for, in hours east of UTC. */
   readonly hours?: readonly number[];
+  /** `zone` is the offset at the first row, and clocks may change later. */
+  readonly isInitialOffset?: boolean;
 }
 
 /** Longer text is prose. */
@@ -22,15 +24,32 @@ const OFFSET =
   /(?:(?:UTC|GMT)[ (]{0,2}|(?:^|[([ ])(?=[+-]\d\d:?\d\d))([+-]) ?(\d\d?)(?::?(\d\d)|(\.\d\d?))?(?!\d)/i;
 const ZONE_LABEL =
   /time[ _-]?(?:zone|reference|standard|system|basis)|zeit(?:zone|bezug)|时区|\btz\b|(?:utc|gmt)[ _]offset|\b(?:time(?:stamp)?|date)s (?:are|in)\b|\ball times\b/i;
+/** How Windows ends the name of a zone. */
+const WINDOWS_ZONE = /\b(?:standard|daylight|summer) time\b/i;
+/** The first heading of a Windows performance log, whose zone is named in the system's language. */
+const PERFORMANCE_LOG = /^\(PDH-[CT]SV /;
+/** Windows' bias: the minutes that are added to a local time to give UTC. */
+const BIAS = /\(([+-]?\d{1,3})\)$/;
 /** Names of one offset all year. */
 const FIXED: readonly (readonly [RegExp, string])[] = [
   [/\b(?:JST|KST)\b/i, '+09:00'],
   [/\b(?:HKT|SGT|AWST|BJT|Beijing time)\b|北京时间|东八区/i, '+08:00'],
+  [/\b(?:Tokyo|Japan|Korea) Standard Time\b/i, '+09:00'],
+  [/\b(?:China|Taipei|Singapore) Standard Time\b/i, '+08:00'],
+  [/\bIndia Standard Time\b/i, '+05:30'],
   [/\bMSK\b/i, '+03:00'],
+  [/\bGreenwich Standard Time\b/i, 'UTC'],
   [/\bSAST\b/i, '+02:00'],
 ];
 /** Names of several zones, or of a zone with or without its summer time. Those that are also words need capitals. */
 const AMBIGUOUS: readonly (readonly [RegExp, ...number[]])[] = [
+  // Windows' names come first, since they contain the names of other zones.
+  [/\b(?:GMT|British) (?:standard|daylight|summer)\b/i, 0],
+  [/\b(?:W\. Europe|Central Europe|Romance) (?:standard|daylight|summer)\b/i, 1],
+  [/\b(?:E\. Europe|FLE|GTB) (?:standard|daylight|summer)\b/i, 2],
+  [/\b(?:AUS|Australian) Eastern\b/i, 10],
+  [/\b(?:AUS|Australian) Central\b/i, 9.5],
+  [/\bSA (?:Eastern|Pacific)\b|\bWest Pacific\b|\bCentral (?:Africa|Asia|Brazilian|Pacific)\b/],
   [/\b(?:CES?T|MES?Z|Central European)\b/i, 1],
   [/\b(?:EES?T|Eastern European)\b/i, 2],
   [/\b(?:WES?T|BST)\b/, 0],
@@ -59,6 +78,8 @@ export function zoneInHeading(text: string): StatedZone | undefined {
   const name = IANA.exec(text)?.[0];
   if (name !== undefined) return { text, zone: findZone(name) };
   const words = spaced(text.normalize('NFKC')).replaceAll(/[−–]/g, '-');
+  const biased = zoneOfBias(text, words);
+  if (biased !== undefined) return biased;
   const offset = OFFSET.exec(words);
   if (offset !== null) {
     const [whole, sign, hour = '', minute, fraction = '0'] = offset;
@@ -69,12 +90,35 @@ export function zoneInHeading(text: string): StatedZone | undefined {
     const digits = `${hour.padStart(2, '0')}:${String(minutes).padStart(2, '0')}`;
     return { text, zone: findZone(sign + digits) };
   }
-  const [, ...hours] = AMBIGUOUS.find(([pattern]) => pattern.test(words)) ?? [];
-  if (hours.length > 0) return { text, hours };
+  const [ambiguous, ...hours] = AMBIGUOUS.find(([pattern]) => pattern.test(words)) ?? [];
+  if (ambiguous !== undefined) return { text, hours };
   // In `time_gmt_06_00`, the sign is lost.
   if (/(?:UTC|GMT)[ .]{0,2}(?:0?[1-9]|plus|minus)/i.test(words)) return { text };
   const fixed = UTC.test(words) ? 'UTC' : FIXED.find(([pattern]) => pattern.test(words))?.[1];
   return fixed === undefined ? undefined : { text, zone: timeZone(fixed) };
+}
+
+/** The offset in a heading such as `(PDH-CSV 4.0) (GMT Daylight Time)(-60)`, which is an hour east. */
+function zoneOfBias(text: string, words: string): StatedZone | undefined {
+  const bias = BIAS.exec(words.trimEnd())?.[1];
+  if (bias === undefined) return undefined;
+  // In any other heading, the number may be that of a channel.
+  if (!PERFORMANCE_LOG.test(words) && !WINDOWS_ZONE.test(words)) return undefined;
+  const minutes = Math.abs(Number(bias));
+  if (minutes === 0 && !WINDOWS_ZONE.test(words)) return { text, zone: timeZone('UTC') };
+  const sign = Number(bias) > 0 ? '-' : '+';
+  return { text, zone: findZone(sign + offsetDigits(minutes)), isInitialOffset: true };
+}
+
+/** 90 minutes are `01:30`. */
+function offsetDigits(minutes: number): string {
+  const hours = String(Math.floor(minutes / 60)).padStart(2, '0');
+  return `${hours}:${String(minutes % 60).padStart(2, '0')}`;
+}
+
+/** Whether a heading has a name such as `Iran Standard Time`. */
+export function hasWindowsZone(heading: string): boolean {
+  return WINDOWS_ZONE.test(spaced(heading));
 }
 
 /** The zone in a title line such as `Time zone: UTC+1`. Without such a label, it may be that of the export's date. */

@@ -44,6 +44,17 @@ test.each([
   ['Exported at 08:00 UTC\ntime', '10:00'],
   ['gmt_create', '10:00'],
   ['outcome_time_est', '10:00'],
+  ['(PDH-CSV 4.0) (GMT Daylight Time)(-60)', '11:00'],
+  ['(PDH-CSV 4.0) (GMT Standard Time)(0)', '12:00'],
+  ['(PDH-TSV 4.0) (Pacific Daylight Time)(420)', '19:00'],
+  ['(PDH-CSV 4.0) (India Standard Time)(-330)', '06:30'],
+  ['(PDH-CSV 4.0) (東京 (標準時))(-540)', '03:00'],
+  ['(PDH-CSV 4.0) (Coordinated Universal Time)(0)', '12:00'],
+  ['# Time zone: GMT Daylight Time (-60)\ntime', '11:00'],
+  ['Time (W. Europe Standard Time)', '10:00'],
+  ['Time (Central Europe Daylight Time)', '10:00'],
+  ['Time (Tokyo Standard Time)', '03:00'],
+  ['Time (60)', '10:00'],
 ])('noon under the header %j, in a session in Berlin', async (header, utc) => {
   expect((await read(header, [NOON], BERLIN)).times).toEqual([`2024-05-13 ${utc}`]);
 });
@@ -59,11 +70,28 @@ test.each<[string, string, string, RegExp]>([
   ['time', 'Etc/GMT+6', '18:00', /06:00 west/],
   ['time (UTC)', 'Asia/Tokyo', '03:00', /overrides the zone in "time \(UTC\)"/],
   ['time (CST)', 'America/Chicago', '17:00', /^$/],
+  ['Time (Iran Standard Time)', '', '12:00', /Iran Standard Time\)" is not recognized/],
   ['# Time zone: Romance\ntime', '', '12:00', /Romance" is not recognized/],
 ])('the header %j with timezone=%j', async (header, timezone, utc, note) => {
   const { times, said } = await read(header, [NOON], { options: { timezone } });
   expect(times).toEqual([`2024-05-13 ${utc}`]);
   expect(said).toMatch(note);
+});
+
+test.each(['GMT Daylight Time', 'GMT Standard Time', 'GMT Summer Time'])(
+  '%s is the time of London, and not UTC',
+  async (name) => {
+    const { times } = await read(`Time (${name})`, [NOON], { zone: 'Europe/London' });
+    expect(times).toEqual(['2024-05-13 11:00']);
+    await expect(read(`Time (${name})`, [NOON])).rejects.toThrow('set timezone');
+  },
+);
+
+test("a performance log follows the session's clock changes if it begins in that zone", async () => {
+  const header = '(PDH-CSV 4.0) (GMT Daylight Time)(-60)';
+  const lines = ['10/26/2024 12:00:00.000', '10/28/2024 12:00:00.000'];
+  const { times } = await read(header, lines, { zone: 'Europe/London' });
+  expect(times).toEqual(['2024-10-26 11:00', '2024-10-28 12:00']);
 });
 
 test('digits that may be the time of day get a note', async () => {
@@ -131,6 +159,8 @@ test.each<[string, string[], RegExp, Setup?]>([
   ['time', ['2024-05-13 05:00-06:00'], /periods='yes'.*periods='no'/],
   ['Time (CST)', [NOON], /"Time \(CST\)" is ambiguous: set timezone/, BERLIN],
   ['Time (BST)', [NOON], /set timezone/],
+  ['Time (AUS Eastern Standard Time)', [NOON], /set timezone/, { zone: 'America/New_York' }],
+  ['Time (SA Pacific Standard Time)', [NOON], /set timezone/, { zone: 'America/Los_Angeles' }],
   ['time_gmt_06_00', [NOON], /set timezone/],
   ['time', [NOON], /offset alone/, { options: { timezone: 'GMT -06:00' } }],
   ['time;a', ['45364.5;1'], /time_unit/, { schema: 'ts timestamp,v int,a int' }],

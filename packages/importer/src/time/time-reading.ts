@@ -3,14 +3,21 @@
  * and the zone. An option counts first, then the header, then the values. If that leaves two
  * readings, the error names the option that settles it.
  */
-import { MS_PER_DAY, formatTimestamp, type Precision, type TimeZone } from '@tdnode/common';
+import {
+  MS_PER_DAY,
+  formatTimestamp,
+  localToUtcMs,
+  type Precision,
+  type TimeZone,
+} from '@tdnode/common';
 import { ImportError, shown, type Example } from '../import-error.ts';
 import type { ImportOptions, TimeUnit } from '../options.ts';
 import type { ColumnProfile } from '../values/column-profile.ts';
-import type { DateOrder } from '../values/dates.ts';
+import { parseDate, type DateOrder } from '../values/dates.ts';
 import type { TimePattern } from '../values/time-pattern.ts';
 import {
   hasUnlabelledZone,
+  hasWindowsZone,
   mentionsZone,
   orderInHeading,
   zoneInHeading,
@@ -88,14 +95,15 @@ export function timeReadingOf(column: ColumnEvidence, context: TimeContext): Tim
   const hasPeriods = arePeriods(column, context.options);
   const isLocal =
     (joined ?? profile).hasLocalTime || hasPeriods || unit === 'date' || unit === 'excel';
+  const orders = ordersOf(column, context.options);
   return {
     pattern: column.pattern,
     countsFrom1904: context.countsFrom1904 ?? false,
-    orders: ordersOf(column, context.options),
+    orders,
     unit,
     hasPeriods,
     isDaily: unit === 'excel' ? profile.decimalDigits === 0 : (joined ?? profile).isDay,
-    ...zoneOf(column, isLocal, context),
+    ...zoneOf(column, isLocal, orders[0]!, context),
   };
 }
 
@@ -157,6 +165,7 @@ function arePeriods({ name, profile, joined }: ColumnEvidence, options: ImportOp
 function zoneOf(
   { name, profile, labels = [] }: ColumnEvidence,
   isLocal: boolean,
+  order: DateOrder,
   { options, zone, titles = [], hasUnlabelledTimes = false, notes }: TimeContext,
 ): Pick<TimeReading, 'zone' | 'zoneSource'> {
   const own = labels.map(zoneInHeading).find((found) => found !== undefined);
@@ -170,7 +179,12 @@ function zoneOf(
       );
     return { zone: given, zoneSource: 'option' };
   }
-  if (stated?.zone !== undefined) return { zone: stated.zone, zoneSource: 'header' };
+  if (stated?.zone !== undefined) {
+    // Unlike an offset, the session's zone also knows when clocks change.
+    if (stated.isInitialOffset === true && beginAlike(zone, stated.zone, profile, order))
+      return { zone, zoneSource: 'session' };
+    return { zone: stated.zone, zoneSource: 'header' };
+  }
   if (stated !== undefined && isLocal) {
     if (zone === undefined || !mayMean(stated, zone, profile.lastLocalMs))
       throw new ImportError(
@@ -180,12 +194,28 @@ function zoneOf(
       `column ${name}: the zone in ${shown(stated.text)} is taken to be ${zone.name}; timezone overrides this`,
     );
   }
-  if (stated === undefined && isLocal) notes.push(...unusedZoneNotes(name, titles));
+  if (stated === undefined && isLocal) notes.push(...unusedZoneNotes(name, labels, titles));
   return { zone, zoneSource: 'session' };
 }
 
-function unusedZoneNotes(name: string, titles: readonly string[]): string[] {
-  const unknown = titles.find(mentionsZone);
+/** Whether two zones read the first time of a column as the same instant. */
+function beginAlike(
+  session: TimeZone | undefined,
+  stated: TimeZone,
+  { firstDateText }: ColumnProfile,
+  order: DateOrder,
+): boolean {
+  const first = parseDate(firstDateText?.text ?? '', order);
+  if (session === undefined || first === undefined) return false;
+  return localToUtcMs(session, first.localMs) === localToUtcMs(stated, first.localMs);
+}
+
+function unusedZoneNotes(
+  name: string,
+  labels: readonly string[],
+  titles: readonly string[],
+): string[] {
+  const unknown = titles.find(mentionsZone) ?? labels.find(hasWindowsZone);
   if (unknown !== undefined)
     return [`column ${name}: the zone in ${shown(unknown)} is not recognized; timezone sets it`];
   const unlabelled = titles.find(hasUnlabelledZone);
