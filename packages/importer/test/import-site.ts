@@ -50,6 +50,7 @@ export async function openSite() {
       nowMs: dnode.clock.now(),
       maxWriteBytes: 2000,
       database: {
+        createDatabase: async (sql) => void (await client.execute(sql)),
         execute: async (sql) => void (await client.execute(sql)),
         write: async (rows) => (await client.importRows(rows))!,
         async query(sql) {

@@ -135,6 +135,20 @@ test('a file with many devices: repeats are reported, and tags keep every row', 
   expect(foreign.err).toContain('is not a child table of copy');
 });
 
+test.each([
+  ['by_flag', '', ['--dialect', '3'], 99],
+  ['by_statement', 'set dialect 3;', [], 99],
+  ['by_default', '', [], 1],
+])(
+  "a new database has the update of the session's dialect: %s",
+  async (db, before, flags, kept) => {
+    const file = save('first.csv', 'ts,v\n2024-03-04T06:00:00Z,1\n');
+    await shell(`${before} insert into ${db}.t file '${file}' with (create='yes')`, ...flags);
+    await post(`insert into ${db}.t values ('2024-03-04T06:00:00Z', 99)`);
+    expect(await rows(`select v from ${db}.t`)).toEqual([[kept]]);
+  },
+);
+
 test('a dry run states how times are read and writes nothing; the import states the same', async () => {
   const clocks = ['01:30', '02:00', '02:30', '02:00', '02:30', '03:00'];
   const file = save(

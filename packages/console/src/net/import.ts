@@ -1,5 +1,6 @@
 /** Connects the importer to a file in the browser and to the REST API. */
 import { decode, encode } from '@tdnode/codec';
+import type { SqlDialect } from '@tdnode/common';
 import { ROW_IMPORT_PATH, failureShape, rowImport, rowsImported } from '@tdnode/contracts';
 import {
   parseImportOptions,
@@ -18,6 +19,8 @@ export interface ImportRequest {
   readonly data: Blob;
   readonly db: string;
   readonly table: string;
+  /** The dialect of the Query page, which decides the defaults of a new database. */
+  readonly dialect?: SqlDialect | undefined;
   /** The importer's options, as typed. */
   readonly options: Readonly<Record<string, string>>;
 }
@@ -45,7 +48,7 @@ function fileBytesOf(data: Blob): FileBytes {
 /** Throws ImportError for a bad option. */
 export function importJob(
   session: Session,
-  { data, db, table, options }: ImportRequest,
+  { data, db, table, dialect, options }: ImportRequest,
   signal: AbortSignal,
 ): ImportJob {
   return {
@@ -58,6 +61,7 @@ export function importJob(
     signal,
     database: {
       query: (sql) => queryAllRows(session, sql, signal),
+      createDatabase: async (sql) => void (await runSql(session, sql, { dialect, signal })),
       execute: async (sql) => void (await runSql(session, sql, { dialect: 2, signal })),
       write: (rows) => writeRows(session, rows, signal),
     },

@@ -66,6 +66,8 @@ export async function importCsv(job: ImportJob): Promise<ImportSummary> {
   const tally = new Tally(job.options.max_errors ?? DEFAULT_MAX_ERRORS);
   try {
     if (plan.columns.length === 0) return summaryOf(plan, tally);
+    if (plan.databaseStatement !== undefined)
+      await job.database.createDatabase(plan.databaseStatement);
     for (const sql of plan.statements) await job.database.execute(sql);
     const pass = passOver(job, plan, tally, false);
     const keepsFirst = (await optionsOf(job.database, job.target.db))?.update === 0;
@@ -150,6 +152,7 @@ export async function previewCsv(job: ImportJob, maxRows: number): Promise<Impor
     .sort((a, b) => a.line - b.line)
     .map((row) => columns.map((column) => shownValue(job, plan, column, row)));
   const statements = [...plan.statements, ...(pass?.widener.statements ?? [])];
+  if (plan.databaseStatement !== undefined) statements.unshift(plan.databaseStatement);
   const summary = summaryOf(plan, tally, pass);
   return { ...summary, fileColumns, columns, rows, statements, isWhole: file.isAtEnd };
 }

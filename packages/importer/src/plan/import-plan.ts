@@ -70,7 +70,9 @@ export interface ImportPlan {
   /** Empty if the file has no rows. */
   readonly columns: readonly PlannedColumn[];
   readonly precision: Precision;
-  /** Statements that create the database and the table. */
+  /** The statement that creates the database, if that is missing. */
+  readonly databaseStatement?: string | undefined;
+  /** Statements that create the table. */
   readonly statements: readonly string[];
   /** Assumptions that the user should know of. */
   readonly notes: readonly string[];
@@ -122,14 +124,12 @@ export async function planImport(job: ImportJob, maxRows = Infinity): Promise<Im
     const statements = schema === undefined ? [createStatement(target, bindings)] : [];
     if (target.using !== undefined)
       statements.push(`create table if not exists ${qualifiedName(target)} ${target.using.sql}`);
-    if (dbPrecision === undefined)
-      statements.unshift(
-        `create database if not exists ${quoteName(target.db)} keep ${KEEP_DAYS} precision '${precision}'`,
-      );
     return {
       ...plan,
       file,
       precision,
+      databaseStatement:
+        dbPrecision === undefined ? createDatabaseStatement(target.db, precision) : undefined,
       statements,
       columns: withConverters(bindings, file, {
         options,
@@ -146,6 +146,10 @@ export async function planImport(job: ImportJob, maxRows = Infinity): Promise<Im
     // The rows may be on another sheet.
     throw new ImportError(`${error.message} (${file.selection})`, { cause: error });
   }
+}
+
+function createDatabaseStatement(db: string, precision: Precision): string {
+  return `create database if not exists ${quoteName(db)} keep ${KEEP_DAYS} precision '${precision}'`;
 }
 
 /** Fills in the option `time` if only `time_format` is given. */

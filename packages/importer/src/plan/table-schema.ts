@@ -43,7 +43,9 @@ export interface ImportOutcome {
 
 /** A connection. Errors have TDengine's `code` and may have a `detail`. */
 export interface Database {
-  /** Runs a statement that creates or alters something. */
+  /** Runs `create database` in the user's dialect, which decides defaults such as `update`. */
+  createDatabase(sql: string): Promise<void>;
+  /** Runs a statement that creates or alters a table. */
   execute(sql: string): Promise<void>;
   /** Stores the valid rows. */
   write(rows: ImportedRows): Promise<ImportOutcome>;

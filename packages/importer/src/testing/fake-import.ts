@@ -69,6 +69,7 @@ export function setUp(
           return { name, type, width, note };
         });
       },
+      createDatabase: async (sql) => void (await run(sql)),
       execute: async (sql) => void (await run(sql)),
       write: (rows) => insertRows(rows, run, maxSqlBytes),
     },

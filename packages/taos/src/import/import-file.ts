@@ -1,6 +1,6 @@
 /** `insert into t file 'x.csv'`: connects the importer to a file, the server and the screen. */
 import { collectRows } from '@tdnode/client';
-import { ErrorCode, TaosError, type Clock, type TimeZone } from '@tdnode/common';
+import { ErrorCode, TaosError, type Clock, type SqlDialect, type TimeZone } from '@tdnode/common';
 import {
   ImportError,
   importCsv,
@@ -25,6 +25,8 @@ export interface ImportContext {
   readonly screen: Screen;
   readonly clock: Clock;
   readonly zone: TimeZone;
+  /** Undefined: the user's dialect, or else the server's. */
+  readonly dialect: SqlDialect | undefined;
   readonly maxSqlBytes: number;
   readonly encoding?: string | undefined;
   readonly isDryRun?: boolean;
@@ -98,13 +100,16 @@ async function currentDatabase(server: Server, database: Database): Promise<stri
   return typeof name === 'string' ? name : server.db;
 }
 
-function databaseOf({ server, signal, maxSqlBytes }: ImportContext): Database {
+function databaseOf({ server, signal, dialect, maxSqlBytes }: ImportContext): Database {
   let takesRows = true;
   const insert = async (sql: string): Promise<{ rows: number; warning?: string | undefined }> => {
     const result = await server.execute(sql, { dialect: 2, signal });
     return { rows: result.kind === 'affected' ? result.rows : 0, warning: result.warning };
   };
   return {
+    async createDatabase(sql) {
+      await server.execute(sql, { dialect, signal });
+    },
     async execute(sql) {
       await server.execute(sql, { dialect: 2, signal });
     },

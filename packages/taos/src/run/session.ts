@@ -370,7 +370,11 @@ export class Session {
     const startedMs = clock.monotonic();
     let [written, read] = [0, 0];
     for (const source of sources) {
-      const summary = await importFile(source, { ...this.#options, signal });
+      const summary = await importFile(source, {
+        ...this.#options,
+        dialect: this.#dialect,
+        signal,
+      });
       written += summary.written;
       read += summary.read;
     }

@@ -65,6 +65,11 @@ test('a file with devices gets tags and types from the preview', async () => {
     ['Nord', 2],
   ]);
   expect(await sql(cluster.first, 'describe files.m')).toContainEqual(['v', 'FLOAT', 4, '']);
+  // The console starts in dialect 3, whose databases take corrected rows.
+  await sql(cluster.first, 'create table files.t (ts timestamp, v int)');
+  await sql(cluster.first, 'insert into files.t values (1704067200000, 1)');
+  await sql(cluster.first, 'insert into files.t values (1704067200000, 2)');
+  expect(await sql(cluster.first, 'select v from files.t')).toEqual([[2]]);
   await sql(cluster.first, 'drop database files');
 });
 

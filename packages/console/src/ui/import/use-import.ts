@@ -6,6 +6,7 @@ import { pointBatches } from '../../model/line-protocol.ts';
 import { errorMessageOf } from '../../net/server-error.ts';
 import { importJob, writeLines, type ImportRequest } from '../../net/import.ts';
 import type { Session } from '../../net/session.ts';
+import { storedDialect } from '../query/dialect-choice.tsx';
 
 /** The state of the last import. */
 export type ImportState =
@@ -44,7 +45,7 @@ export function useImport(session: Session): {
     let written = 0;
     show(0, 0);
     try {
-      const job = importJob(session, request, signal);
+      const job = importJob(session, { ...request, dialect: storedDialect(session) }, signal);
       if (precision !== undefined) {
         const content = await openContent(job, job.options);
         assert(content.kind === 'text', 'the preview has found line protocol');

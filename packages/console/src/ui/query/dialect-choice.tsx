@@ -18,7 +18,7 @@ const DIALECTS = [2, 3, 33] as const;
 const UNCHOSEN = 'unchosen';
 
 /** Where no dialect has been chosen at all, the editor starts in the manual's, dialect 3. */
-function storedDialect({ lacksDialect = false }: Session): SqlDialect | undefined {
+export function storedDialect({ lacksDialect = false }: Session): SqlDialect | undefined {
   // Statements that an older console saved were written for the default dialect.
   const stored =
     localStorage.getItem(KEY) ?? (storedStatements('saved').length > 0 ? '' : UNCHOSEN);
