@@ -1,9 +1,11 @@
 import { hasInvalidBytes } from '@tdnode/common';
-import { shown } from '../import-error.ts';
+import { ImportError, shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import { zoneInTitle } from '../time/header-hints.ts';
 import { fieldKind, isTimeKind } from '../values/field-kind.ts';
-import { HeaderColumns, firstLayout } from './later-headers.ts';
+import { shiftedRecord } from './header-candidates.ts';
+import { HeaderColumns } from './header-columns.ts';
+import { firstLayout } from './later-headers.ts';
 import type { Layout } from './layout.ts';
 import { filledWidth, isComment, isEmptyRecord, isValue, titleOf } from './lines.ts';
 import { brokenRecord, absentRecord, type CsvRecord } from './record-reader.ts';
@@ -35,13 +37,14 @@ export class DataRows {
   #shortRows = 0;
   #firstShortLine: number | undefined;
 
-  /** `sample`: the first records, which probably have the columns `tableNames`. */
+  /** `sample`: the first records, which probably have the columns `tableNames`. Throws ImportError if the header is ambiguous. */
   constructor(
     sample: readonly CsvRecord[],
     options: ImportOptions,
     tableNames?: readonly string[],
   ) {
     const layout = firstLayout(sample, options, tableNames);
+    if (layout.doubt !== undefined) throw new ImportError(layout.doubt);
     const { header } = layout;
     this.layout = layout;
     this.#firstHeader = header;
@@ -50,7 +53,8 @@ export class DataRows {
     const columns = new HeaderColumns(header, layout);
     this.#columns = columns;
     for (const record of sample)
-      if (record.line >= layout.firstDataLine && columns.isHeader(record)) columns.extend(record);
+      if (record.line >= layout.firstDataLine && columns.isHeader(record))
+        columns.extend(this.#aligned(record));
     const { headings } = columns;
     this.layout = { ...layout, width: headings.length, header: { ...header, fields: headings } };
     this.#startSection(header);
@@ -64,8 +68,9 @@ export class DataRows {
       if (isEmptyRecord(record) && !record.isBroken) continue;
       if (this.#isFirstHeader(record)) this.#startSection(record);
       else if (this.#columns?.isHeader(record) === true) {
-        this.#changedHeaderLine ??= record.line;
-        this.#startSection(record);
+        const header = this.#aligned(record);
+        if (!this.#isFirstHeader(header)) this.#changedHeaderLine ??= record.line;
+        this.#startSection(header);
       } else if (this.#isComment(record)) this.#checkComment(record);
       else if (this.#section === undefined) rows.push(this.#padded(record, this.layout.width));
       else rows.push(this.#arranged(this.#padded(record, this.#section.width), this.#section));
@@ -94,6 +99,12 @@ export class DataRows {
     const names = this.#firstHeader?.fields;
     if (names === undefined || !names.every((name, i) => name === fields[i])) return false;
     return fields.slice(names.length).every((field) => field === null);
+  }
+
+  /** If the first header has no field for the row numbers, later ones have none either. */
+  #aligned(header: CsvRecord): CsvRecord {
+    const isShifted = this.layout.isHeaderShifted && header.fields[0] !== null;
+    return isShifted ? shiftedRecord(header) : header;
   }
 
   /** A row may also begin with `#`. */

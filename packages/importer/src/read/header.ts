@@ -1,148 +1,149 @@
-/** Chooses the header among the lines before the data. */
-import { mentionsZone } from '../time/header-hints.ts';
-import { fieldKind, isTimeKind, isTimeName } from '../values/field-kind.ts';
-import { filledWidth, isComment, isValue, startsWithDigit } from './lines.ts';
-import { indexOfName, withoutUnit } from './names.ts';
-import type { CsvRecord } from './record-reader.ts';
+/** Chooses among the trials of headers, and says so if the evidence does not decide. */
+import { shown } from '../import-error.ts';
+import {
+  isEvidentHeader,
+  knownNames,
+  type HeaderCandidate,
+  type HeaderClues,
+} from './header-candidates.ts';
+import { namesOf } from './header-columns.ts';
+import type { Trial } from './header-trials.ts';
+import { isComment } from './lines.ts';
 
-/** The words of a heading of times, apart from those that mean time or date. */
-const TIME_QUALIFIER = /^(?:and|und|&|\/|stamp|local|utc)$/i;
-const TIME_OF_DAY = /^\d\d?:\d\d/;
-
-/** What is known before the header is. `keyColumn` and `filled` are those of `Layout`. */
-export interface HeaderClues {
-  readonly keyColumn: number;
-  /** The number of fields in most rows. */
-  readonly fields: number;
-  readonly filled: number;
-  /** The rows of data, of any length. */
-  readonly rows: readonly CsvRecord[];
-  /** Lines of units and the like, which are no rows even if they have a number. */
-  readonly labels: ReadonlySet<CsvRecord>;
-  /** The columns of the table, if it exists. */
-  readonly tableNames: readonly string[];
-  /** The options say that there is a header. */
-  readonly isPromised: boolean;
+/** The best trial. */
+export interface HeaderChoice {
+  readonly trial: Trial;
+  /** Why the import must stop: another trial is close, and stores other values. */
+  readonly doubt: string | undefined;
 }
 
-/**
- * A line with more names than most rows have fields is the header of short rows, or a title that
- * contains separators. So it needs a sign that the best line of the rows' width lacks.
- */
-export function findHeader(
-  before: readonly CsvRecord[],
-  clues: HeaderClues,
-): CsvRecord | undefined {
-  const isWide = (record: CsvRecord): boolean => filledWidth(record) > clues.fields;
-  const candidates = before.filter((record) => mayBeHeader(record, clues));
-  const fitting = withMostNames(
-    candidates.filter((record) => !isWide(record)),
-    before,
-    clues,
-  );
-  // A row of another table, such as the station's, shows that the lines above it are not these rows' header.
-  const otherRow = before.findLast((record) => {
-    if (clues.labels.has(record) || !record.fields.some(isValue)) return false;
-    if (fitting !== undefined) return record.line < fitting.line;
-    return isWide(record) && !startsWithDigit(record.fields[clues.keyColumn] ?? null);
-  });
-  const wide = candidates.filter(
-    (record) => isWide(record) && record.line >= (otherRow?.line ?? 0),
-  );
-  if (wide.length === 0) return fitting;
-  return withMostNames(likeliestOf(wide, fitting, clues), before, clues);
+/** More is better. */
+type Criterion = (trial: Trial) => number | boolean;
+
+/** A criterion that a file without a header does not meet. */
+function ofHeader(criterion: (header: HeaderCandidate) => number | boolean): Criterion {
+  return ({ header }) => header !== undefined && criterion(header);
 }
 
-/** Of these lines, those with the strongest signs of a header. */
-function likeliestOf(
-  wide: readonly CsvRecord[],
-  fitting: CsvRecord | undefined,
-  clues: HeaderClues,
-): CsvRecord[] {
-  const { rows, tableNames } = clues;
-  const timeAt = rows[0]?.fields.findIndex((field) => isTimeKind(fieldKind(field))) ?? -1;
-  const timeColumn = timeAt < 0 ? clues.keyColumn : timeAt;
-  const longRows = new Set(rows.map(filledWidth).filter((width) => width > clues.fields));
-  const columnOf = indexOfName(tableNames);
-  const overTimes = ({ fields }: CsvRecord): string => fields[timeColumn] ?? '';
-  const isTitle = (record: CsvRecord): boolean => {
-    const column = columnOf(overTimes(record)) ?? 0;
-    const misplacesColumn = column !== 0 && column !== timeColumn && !isTimeName(overTimes(record));
-    return misplacesColumn || hasTime(record);
-  };
-  // The strongest first.
-  const signs: readonly ((record: CsvRecord) => boolean)[] = [
-    ({ fields }) => fields.some((field, i) => i !== timeColumn && columnOf(field) !== undefined),
-    (record) => isTimeHeading(overTimes(record)),
-    (record) => longRows.has(filledWidth(record)),
-    (record) => record === fitting,
-    (record) => isListOfWords(record) || isShortTimeName(overTimes(record)) || clues.isPromised,
-  ];
-  let left = [
-    ...wide.filter((record) => !isTitle(record)),
-    ...(fitting === undefined ? [] : [fitting]),
-  ];
-  left = left.filter((record) => signs.some((sign) => sign(record)));
-  for (const sign of signs) if (left.some(sign)) left = left.filter(sign);
-  return left;
-}
+/** The evidence for a header, the weightiest first. Each criterion counts only where those before it are equal. */
+const EVIDENCE: readonly Criterion[] = [
+  ({ rows }) => rows,
+  ({ isSubheading }) => !isSubheading,
+  ofHeader(knownNames),
+  ({ refusedHeader }) => refusedHeader === undefined,
+  ofHeader(() => true),
+  ofHeader(({ isLikeUnits }) => !isLikeUnits),
+  ({ fit }) => fit !== 'terse',
+  ofHeader(({ names }) => names),
+  ofHeader(({ isLikeTitle }) => !isLikeTitle),
+  ofHeader(({ namesTime }) => namesTime),
+  ofHeader(({ tableNames }) => tableNames),
+  ({ refusedLines }) => -refusedLines,
+];
 
-function wordsOf(heading: string): string[] {
-  return withoutUnit(heading)
-    .split(/[#\s]+/)
-    .filter((word) => word !== '');
-}
+/** How files tend to be written. If these are equal too, the first line wins. */
+const CUSTOMS: readonly Criterion[] = [
+  ({ fit }) => fit === 'longRows',
+  ({ fit }) => fit === 'exact',
+  ofHeader(({ record }) => new Set(record.fields.filter((field) => field !== null)).size),
+  ofHeader(({ record }) => !isComment(record)),
+];
 
-/** `Date and time (UTC)`, but not `Export date` or `Date:`. */
-function isTimeHeading(heading: string): boolean {
-  const isOfTime = (word: string): boolean =>
-    TIME_QUALIFIER.test(word) || (isTimeName(word) && !/:|zone/i.test(word));
-  return isTimeName(heading) && wordsOf(heading).every(isOfTime);
-}
-
-/** `Start time`, but not `Time series of hall 2`. */
-function isShortTimeName(heading: string): boolean {
-  const words = wordsOf(heading);
-  return words.length <= 2 && isTimeName(words.at(-1) ?? '');
-}
-
-function isListOfWords(record: CsvRecord): boolean {
-  const isWord = (field: string | null): boolean =>
-    !isValue(field) && wordsOf(field ?? '').length <= 1;
-  return !isComment(record) && record.fields.every(isWord);
-}
-
-function hasTime({ fields }: CsvRecord): boolean {
-  return fields.some((field) => fieldKind(field) === 'date' || TIME_OF_DAY.test(field ?? ''));
-}
-
-function mayBeHeader(record: CsvRecord, { keyColumn, filled }: HeaderClues): boolean {
-  const key = record.fields[keyColumn] ?? null;
-  if (record.isBroken || record.fields.length < filled || startsWithDigit(key)) return false;
-  if (!record.fields.some((field) => fieldKind(field) === 'text')) return false;
-  // A title that a spreadsheet padded with separators names only its first column.
-  return filledWidth(record) * 2 > filled || filled <= 1 || isTimeName(key ?? '');
-}
-
-/** The candidate that looks most like a list of names. */
-function withMostNames(
-  candidates: readonly CsvRecord[],
-  before: readonly CsvRecord[],
-  { keyColumn }: HeaderClues,
-): CsvRecord | undefined {
-  const lines = new Set(before.map(({ line }) => line));
-  let header: CsvRecord | undefined;
-  let bestScore = 0;
-  for (const record of candidates) {
-    const names = new Set(record.fields.filter((field) => fieldKind(field) === 'text'));
-    const isTimeKey = isTimeName(record.fields[keyColumn] ?? '');
-    const isAfterGap = header !== undefined && !lines.has(record.line - 1);
-    // `Time zone,UTC` has as many names as the header of two columns.
-    const isZone = names.size === 2 && mentionsZone(record.fields[0] ?? '');
-    const score =
-      names.size + (isTimeKey ? 0.5 : 0) - (isComment(record) ? 0.25 : 0) - Number(isZone);
-    if (score > bestScore || (score === bestScore && isAfterGap))
-      [header, bestScore] = [record, score];
+/** `trials` are in the order of their lines. */
+export function chooseHeader(trials: readonly Trial[], clues: HeaderClues): HeaderChoice {
+  let best = trials[0]!;
+  for (const trial of trials.slice(1)) {
+    const lead = compare(trial, best, EVIDENCE) || compare(trial, best, CUSTOMS);
+    if (
+      lead > 0 ||
+      (lead === 0 && trial.isAfterGap && trial.header!.record.line > best.header!.record.line)
+    )
+      best = trial;
   }
-  return header;
+  const doubt =
+    skippedRowDoubt(best, trials) ??
+    refusedHeaderDoubt(best, trials, clues) ??
+    orderDoubt(best, trials);
+  return { trial: best, doubt };
+}
+
+/** Positive if `a` is better, and 0 if the criteria do not tell. */
+function compare(a: Trial, b: Trial, criteria: readonly Criterion[]): number {
+  for (const criterion of criteria) {
+    const lead = Number(criterion(a)) - Number(criterion(b));
+    if (lead !== 0) return lead;
+  }
+  return 0;
+}
+
+/** The best header has rows above it, which would be lost. */
+function skippedRowDoubt(
+  { header, skippedRow }: Trial,
+  trials: readonly Trial[],
+): string | undefined {
+  if (header === undefined || skippedRow === undefined) return undefined;
+  const earlier = trials.findLast(
+    (trial) => trial.header !== undefined && trial.header.record.line < skippedRow.line,
+  );
+  return rowAboveText(skippedRow.line, header, earlier?.header);
+}
+
+/** The best trial keeps a few more rows, but only by refusing a line that is evidently their header. */
+function refusedHeaderDoubt(
+  best: Trial,
+  trials: readonly Trial[],
+  clues: HeaderClues,
+): string | undefined {
+  const { header, refusedHeader } = best;
+  const rival = trials.find((trial) => trial.header === refusedHeader);
+  if (refusedHeader === undefined || rival?.skippedRow === undefined) return undefined;
+  // Most rows precede that line, so it does not head the file.
+  if (rival.rows * 2 < best.rows) return undefined;
+  const isAsEvident =
+    header !== undefined &&
+    isEvidentHeader(header, clues) &&
+    knownNames(header) >= knownNames(refusedHeader);
+  return isAsEvident ? undefined : rowAboveText(rival.skippedRow.line, refusedHeader, header);
+}
+
+/** Another line has the same claim to be the header, and has the names in another order. */
+function orderDoubt(best: Trial, trials: readonly Trial[]): string | undefined {
+  const { header } = best;
+  if (header === undefined) return undefined;
+  for (const trial of trials) {
+    const other = trial.header;
+    if (other === undefined || other.record.line === header.record.line) continue;
+    // A second line with the same names is no annotation.
+    if (compare({ ...trial, isSubheading: false }, best, EVIDENCE) !== 0) continue;
+    const moved = movedHeading(header, other);
+    if (moved === undefined) continue;
+    const [first, second] = [header.record.line, other.record.line].sort((a, b) => a - b);
+    return (
+      `lines ${first} and ${second} both look like the header, but have ${shown(moved)} in different places; ` +
+      `set skip=${first! - 1} or skip=${second! - 1}, and header='yes'`
+    );
+  }
+  return undefined;
+}
+
+/** A heading that two lines have in different places, if they have the same headings. */
+function movedHeading(a: HeaderCandidate, b: HeaderCandidate): string | undefined {
+  const names = namesOf(a.record);
+  const others = namesOf(b.record);
+  if (names.toSorted().join() !== others.toSorted().join()) return undefined;
+  return a.record.fields.find((field, i) => field !== null && names[i] !== others[i]) ?? undefined;
+}
+
+function rowAboveText(
+  rowLine: number,
+  header: HeaderCandidate,
+  earlier: HeaderCandidate | undefined,
+): string {
+  const { line } = header.record;
+  const otherwise =
+    earlier === undefined ? "header='no'" : `skip=${earlier.record.line - 1} and header='yes'`;
+  return (
+    `line ${line} looks like the header, but line ${rowLine} above it looks like a row; ` +
+    `set skip=${line - 1} to begin at line ${line}, or ${otherwise} to read line ${rowLine} as a row`
+  );
 }

@@ -31,6 +31,8 @@ export const BROKEN_REASON =
 
 /** The characters of one row that are held in memory. */
 export const MAX_RECORD_LENGTH = 1 << 22;
+/** More than a table can have, since `ignore` may leave some out. CSV, whose columns all take space, has no limit. */
+export const MAX_COLUMNS = 4096;
 
 /** A row that is refused. */
 export function brokenRecord(line: number, problem: string): CsvRecord {

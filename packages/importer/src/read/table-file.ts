@@ -5,8 +5,6 @@ import type { CsvRecord } from './record-reader.ts';
 
 /** The number of characters that detection examines. */
 export const SAMPLE_LENGTH = 1 << 18;
-/** More than a table can have, since `ignore` may leave some out. CSV, whose columns all take space, has no limit. */
-export const MAX_COLUMNS = 4096;
 
 /** One pass over a file. Memory does not grow with its rows. */
 export interface TableFile {

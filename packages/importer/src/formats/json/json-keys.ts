@@ -1,6 +1,6 @@
 import { ImportError, shown } from '../../import-error.ts';
 import { looseName } from '../../read/names.ts';
-import { MAX_COLUMNS } from '../../read/table-file.ts';
+import { MAX_COLUMNS } from '../../read/record-reader.ts';
 
 /** A key of the rows, or of an object in them. */
 export interface JsonKey {

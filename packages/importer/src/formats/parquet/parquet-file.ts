@@ -10,8 +10,8 @@ import { ImportError, damagedFile, shown } from '../../import-error.ts';
 import type { ImportOptions } from '../../options.ts';
 import { layoutOfNames, type Layout } from '../../read/layout.ts';
 import { looseName } from '../../read/names.ts';
-import type { CsvRecord, StoredAs } from '../../read/record-reader.ts';
-import { MAX_COLUMNS, SAMPLE_LENGTH, type TableFile } from '../../read/table-file.ts';
+import { MAX_COLUMNS, type CsvRecord, type StoredAs } from '../../read/record-reader.ts';
+import { SAMPLE_LENGTH, type TableFile } from '../../read/table-file.ts';
 import type { DeclaredType } from '../../values/column-profile.ts';
 import { unsupportedKind, valueReader, type ValueReader } from './parquet-values.ts';
 

@@ -1,7 +1,6 @@
 import { ImportError, shown } from '../../import-error.ts';
 import type { ImportOptions } from '../../options.ts';
-import type { OpenRecord, StoredAs } from '../../read/record-reader.ts';
-import { MAX_COLUMNS } from '../../read/table-file.ts';
+import { MAX_COLUMNS, type OpenRecord, type StoredAs } from '../../read/record-reader.ts';
 import { GENERAL, RichText, timeField, unescaped } from './cell-values.ts';
 import { ShownTimes } from './shown-times.ts';
 import type { Workbook } from './workbook.ts';

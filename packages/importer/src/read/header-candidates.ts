@@ -1,0 +1,179 @@
+/** The lines that may be a header, and what each shows by itself. */
+import { mentionsZone } from '../time/header-hints.ts';
+import { fieldKind, isTimeName } from '../values/field-kind.ts';
+import { filledWidth, isComment, isValue, startsWithDigit } from './lines.ts';
+import { withoutUnit } from './names.ts';
+import type { CsvRecord } from './record-reader.ts';
+import type { RowShape } from './row-shape.ts';
+
+/** The words of a heading of times, apart from those that mean time or date. */
+const TIME_QUALIFIER = /^(?:and|und|&|\/|stamp|local|utc)$/i;
+const TIME_OF_DAY = /^\d\d?:\d\d/;
+/** What a line of units has over the times. */
+const TIME_UNIT = /^[([]?(?:units?|einheit|单位|utc|[mun]?s|sec|-|yyyy.*|dd.mm.*|hh:mm.*)?[)\]]?$/i;
+const UNIT = /^[([]|[°%/²³]|^(?:[mkM]?(?:Wh?|V|A|Pa|Hz|bar)|hPa|[CFK]|[mck]?m|pp[mb]|-)$/;
+
+/** What is known before the header is. */
+export interface HeaderClues {
+  readonly shape: RowShape;
+  /** The columns up to the last that the rows fill. */
+  readonly filled: number;
+  /** Looks up a heading among the columns of the table, if that exists. The timestamp is 0. */
+  readonly tableColumnOf: (heading: string | null) => number | undefined;
+}
+
+/** A line as the header. */
+export interface HeaderCandidate {
+  /** It has a field for the first column, even if the line lacks it. */
+  readonly record: CsvRecord;
+  /** The line has no field for the first column, as when R writes row numbers. */
+  readonly isShifted: boolean;
+  /** The different words over the columns that the rows fill, apart from the times. */
+  readonly names: number;
+  /** Those of its headings that the table has, again apart from the times. */
+  readonly tableNames: number;
+  /** The heading over the times means time, or is the name of the table's timestamp. */
+  readonly namesTime: boolean;
+  /** It has a date, a time, or a label such as `Site:` or `Time zone`. */
+  readonly isLikeTitle: boolean;
+  readonly isLikeUnits: boolean;
+}
+
+/** The ways in which a line may name the columns; none for most lines. */
+export function candidatesOf(record: CsvRecord, clues: HeaderClues): HeaderCandidate[] {
+  if (record.isBroken) return [];
+  const candidates: HeaderCandidate[] = [];
+  if (mayNameColumns(record, clues)) candidates.push(candidateOf(record, clues));
+  const dated = datedCandidate(record, clues);
+  if (dated !== undefined) candidates.push(dated);
+  const shifted = shiftedCandidate(record, clues);
+  if (shifted !== undefined) candidates.push(shifted);
+  return candidates;
+}
+
+/** Describes a line whose fields are over the columns that they name. */
+export function candidateOf(record: CsvRecord, clues: HeaderClues): HeaderCandidate {
+  const { shape, filled, tableColumnOf } = clues;
+  const { fields } = record;
+  const overTimes = fields[shape.timeColumn] ?? '';
+  const words = fields.filter(
+    (field, column): field is string =>
+      column !== shape.timeColumn && column < filled && fieldKind(field) === 'text',
+  );
+  const tableColumns = fields
+    .filter((_, column) => column !== shape.timeColumn)
+    .map(tableColumnOf)
+    .filter((column) => column !== undefined && column !== 0);
+  const names = new Set(words).size;
+  const units = words.filter((word) => UNIT.test(word)).length;
+  const isZone = names === 1 && mentionsZone(fields[0] ?? '');
+  return {
+    record,
+    isShifted: false,
+    names,
+    tableNames: new Set(tableColumns).size,
+    namesTime: isTimeName(overTimes) || tableColumnOf(overTimes) === 0,
+    isLikeTitle: isZone || fields.some(isTime) || (fields[0]?.endsWith(':') ?? false),
+    isLikeUnits: TIME_UNIT.test(overTimes) && units * 2 > words.length,
+  };
+}
+
+/** The table's names that a line has. A single one, as in `sensor,temp`, is only a remark. */
+export function knownNames({ tableNames, namesTime }: HeaderCandidate): number {
+  return tableNames + Number(namesTime) >= 2 ? tableNames : 0;
+}
+
+/** Whether a line would be taken for a header wherever it stood. */
+export function isEvidentHeader(candidate: HeaderCandidate, { shape }: HeaderClues): boolean {
+  if (knownNames(candidate) > 0) return true;
+  return candidate.names > 0 && !candidate.isLikeTitle && hasTimeHeading(candidate, shape);
+}
+
+/** Whether the times are under `Date and time (UTC)`, but not under `Export date` or `Date:`. */
+export function hasTimeHeading({ record }: HeaderCandidate, { timeColumn }: RowShape): boolean {
+  const heading = record.fields[timeColumn] ?? '';
+  const isOfTime = (word: string): boolean =>
+    TIME_QUALIFIER.test(word) || (isTimeName(word) && !/:|zone/i.test(word));
+  return isTimeName(heading) && wordsOf(heading).every(isOfTime);
+}
+
+/** Whether a line is no prose: it has single words, or `Start time` rather than `Time series of hall 2`. */
+export function isTerse({ record }: HeaderCandidate, { timeColumn }: RowShape): boolean {
+  const overTimes = wordsOf(record.fields[timeColumn] ?? '');
+  return isListOfWords(record) || (overTimes.length <= 2 && isTimeName(overTimes.at(-1) ?? ''));
+}
+
+/** Whether the heading over the times is that of another column of the table. */
+export function misplacesColumn({ record }: HeaderCandidate, clues: HeaderClues): boolean {
+  const { timeColumn } = clues.shape;
+  const heading = record.fields[timeColumn] ?? '';
+  const column = clues.tableColumnOf(heading) ?? 0;
+  return column !== 0 && column !== timeColumn && !isTimeName(heading);
+}
+
+/** A line that lacks its first field, with that field. */
+export function shiftedRecord(record: CsvRecord): CsvRecord {
+  const { fields, line, isBroken } = record;
+  return { fields: [null, ...fields.slice(0, filledWidth(record))], line, isBroken };
+}
+
+function mayNameColumns(record: CsvRecord, { shape, filled }: HeaderClues): boolean {
+  const key = record.fields[shape.keyColumn] ?? null;
+  if (record.fields.length < filled || startsWithDigit(key)) return false;
+  if (!record.fields.some((field) => fieldKind(field) === 'text')) return false;
+  // A title that a spreadsheet padded with separators names only its first column.
+  return filledWidth(record) * 2 > filled || filled <= 1 || isTimeName(key ?? '');
+}
+
+/** A header with a date in place of the heading of the times, such as `2024-09-14,Temp,RH`. */
+function datedCandidate(record: CsvRecord, clues: HeaderClues): HeaderCandidate | undefined {
+  const { shape, filled } = clues;
+  if (fieldKind(record.fields[shape.timeColumn] ?? null) !== 'date') return undefined;
+  if (filledWidth(record) !== filled || !shape.hasWordsForNumbers(record)) return undefined;
+  const fields = record.fields.with(shape.timeColumn, null);
+  const candidate = candidateOf({ ...record, fields }, clues);
+  // A row may have words too, as in `2024-09-14 08:00,off,off`.
+  if (candidate.names < filled - 1) return undefined;
+  return knownNames(candidate) > 0 || !shape.hasTypicalTime(record) ? candidate : undefined;
+}
+
+/** A header that names all columns but the first, as R's `write.table` writes it. */
+function shiftedCandidate(record: CsvRecord, clues: HeaderClues): HeaderCandidate | undefined {
+  const { shape, filled } = clues;
+  const headings = record.fields.slice(0, filledWidth(record));
+  if (headings.length !== filled - 1 || isComment(record)) return undefined;
+  if (!headings.every((heading) => fieldKind(heading) === 'text')) return undefined;
+  // The line lacks its last name instead.
+  if (
+    isTimeName(headings[shape.timeColumn] ?? '') &&
+    !isTimeName(headings[shape.timeColumn - 1] ?? '')
+  )
+    return undefined;
+  const candidate = { ...candidateOf(shiftedRecord(record), clues), isShifted: true };
+  if (candidate.namesTime || knownNames(candidate) === filled - 1) return candidate;
+  // Without a telling name, the line could as well be a title.
+  if (!hasRowNumbers(shape)) return undefined;
+  return knownNames(candidate) > 0 || isListOfWords(record) ? candidate : undefined;
+}
+
+function hasRowNumbers({ models, timeColumn }: RowShape): boolean {
+  const numbers = models.map(({ fields }) => fields[0] ?? '');
+  const areIntegers = numbers.every((number) => /^\d+$/.test(number));
+  return timeColumn > 0 && areIntegers && new Set(numbers).size === numbers.length;
+}
+
+function wordsOf(heading: string): string[] {
+  return withoutUnit(heading)
+    .split(/[#\s]+/)
+    .filter((word) => word !== '');
+}
+
+function isListOfWords(record: CsvRecord): boolean {
+  const isWord = (field: string | null): boolean =>
+    !isValue(field) && wordsOf(field ?? '').length <= 1;
+  return !isComment(record) && record.fields.every(isWord);
+}
+
+function isTime(field: string | null): boolean {
+  return fieldKind(field) === 'date' || TIME_OF_DAY.test(field ?? '');
+}

@@ -1,0 +1,171 @@
+import { fieldKind, isTimeKind, type FieldKind } from '../values/field-kind.ts';
+import { isMissing } from '../values/numbers.ts';
+import { usualWidth } from './dialect.ts';
+import { filledWidth, isValue, startsWithDigit } from './lines.ts';
+import type { CsvRecord } from './record-reader.ts';
+
+/** The records among which the key column is sought. */
+const COUNTED_RECORDS = 1000;
+/** The rows with which other lines are compared. */
+const MODEL_ROWS = 20;
+/** A date, though perhaps not a valid one. */
+const LIKE_DATE = /^\d+[-./]\w+[-./]\d/;
+
+/** What most rows have in a column. */
+type Content = Exclude<FieldKind, 'epoch'>;
+
+/** What the rows of a CSV file or a sheet have in common, whichever line is their header. */
+export class RowShape {
+  /** The number of fields in most rows. */
+  readonly fields: number;
+  /** The column that distinguishes data from other lines; normally the timestamp. */
+  readonly keyColumn: number;
+  /** The first column of times, or else the key column. */
+  readonly timeColumn: number;
+  /** Rows from the middle of the sample, which is far from both titles and footers. */
+  readonly models: readonly CsvRecord[];
+  /** Undefined if the times are in a form that only an option makes readable. */
+  readonly #timeKind: FieldKind | undefined;
+  readonly #timeSpellings: ReadonlySet<string>;
+  readonly #contents: readonly Content[];
+  readonly #hasDigits: readonly boolean[];
+
+  /** `expectedWidth`: the number of the table's columns, if it exists. */
+  constructor(records: readonly CsvRecord[], expectedWidth?: number) {
+    this.fields = usualWidth(records, expectedWidth).width;
+    const counted = records
+      .filter((record) => this.hasUsualWidth(record))
+      .slice(0, COUNTED_RECORDS);
+    this.keyColumn = findKeyColumn(counted, this.fields);
+    const keyed = counted.filter((record) => this.isKeyed(record));
+    this.models = keyed.slice(Math.floor(keyed.length / 2)).slice(0, MODEL_ROWS);
+    const columns = Array.from({ length: this.fields }, (_, column) =>
+      this.models.map(({ fields }) => fields[column]!),
+    );
+    this.#contents = columns.map(commonContent);
+    this.#hasDigits = columns.map((fields) => fields.some(startsWithDigit));
+    const time = this.#findTimes(columns);
+    this.timeColumn = time?.column ?? this.keyColumn;
+    this.#timeKind = time?.kind;
+    this.#timeSpellings = new Set(columns[this.timeColumn]?.map(spellingOf));
+  }
+
+  /** Whether the rows have times that need no option to be recognized. */
+  get hasTimes(): boolean {
+    return this.#timeKind !== undefined;
+  }
+
+  hasUsualWidth({ fields, isBroken }: CsvRecord): boolean {
+    return fields.length === this.fields && !isBroken;
+  }
+
+  /** Whether a line has the rows' width, and a number or a time in the key column. */
+  isKeyed(record: CsvRecord): boolean {
+    return this.hasUsualWidth(record) && isValue(record.fields[this.keyColumn]!);
+  }
+
+  /** Whether a line cannot be told from the rows: it spells its time alike, and agrees in most other columns. */
+  isTypical(record: CsvRecord): boolean {
+    const { fields } = record;
+    if (!this.isKeyed(record)) return false;
+    if (this.hasTimes && !this.hasTypicalTime(record)) return false;
+    let compared = 0;
+    let agreeing = 0;
+    for (const [column, content] of this.#contents.entries()) {
+      if (column === this.timeColumn || content === 'empty') continue;
+      compared++;
+      if (contentOf(fields[column]!) === content) agreeing++;
+    }
+    return compared === 0 || agreeing * 2 > compared;
+  }
+
+  hasTypicalTime({ fields }: CsvRecord): boolean {
+    return this.#timeSpellings.has(spellingOf(fields[this.timeColumn] ?? null));
+  }
+
+  /**
+   * Whether a line has no time, and mostly words where the rows have digits, such as units after a
+   * station's number. Any other line with digits may be a row, even if an invalid one.
+   */
+  isLabel({ fields, isBroken }: CsvRecord): boolean {
+    if (isBroken || !this.hasTimes) return false;
+    const key = fields[this.keyColumn] ?? '';
+    if (LIKE_DATE.test(key) || fields.some((field) => fieldKind(field) === this.#timeKind))
+      return false;
+    if (fieldKind(key) === 'epoch' && this.#hasEpochKeys) return false;
+    const compared = fields.filter(
+      (field, column) =>
+        column !== this.keyColumn && this.#hasDigits[column] && contentOf(field) !== 'empty',
+    );
+    return compared.filter(isValue).length * 2 < compared.length;
+  }
+
+  /** Whether a line has a word in each other column where the rows have numbers, and there is one. */
+  hasWordsForNumbers({ fields }: CsvRecord): boolean {
+    const overNumbers = fields.filter(
+      (_, column) => column !== this.timeColumn && this.#contents[column] === 'number',
+    );
+    return overNumbers.length > 0 && overNumbers.every((field) => contentOf(field) === 'text');
+  }
+
+  /** The columns up to the last in which one of these records has a value, if it has the usual width. */
+  filledIn(records: readonly CsvRecord[]): number {
+    let filled = 0;
+    for (const record of records)
+      if (this.hasUsualWidth(record)) filled = Math.max(filled, filledWidth(record));
+    return filled;
+  }
+
+  get #hasEpochKeys(): boolean {
+    return fieldKind(this.models[0]!.fields[this.keyColumn]!) === 'epoch';
+  }
+
+  /** A station's number may be as long as a time since 1970, so dates count first. */
+  #findTimes(
+    columns: readonly (readonly (string | null)[])[],
+  ): { readonly column: number; readonly kind: FieldKind } | undefined {
+    const dates = this.#contents.indexOf('date');
+    if (dates >= 0) return { column: dates, kind: 'date' };
+    const epochs = columns.findIndex(
+      (fields, column) =>
+        this.#contents[column] === 'number' && fields.some((field) => fieldKind(field) === 'epoch'),
+    );
+    return epochs < 0 ? undefined : { column: epochs, kind: 'epoch' };
+  }
+}
+
+function contentOf(field: string | null): Content {
+  if (field === null || isMissing(field)) return 'empty';
+  const kind = fieldKind(field);
+  return kind === 'epoch' ? 'number' : kind;
+}
+
+/** The content of at least half of these fields, or else `empty`. */
+function commonContent(fields: readonly (string | null)[]): Content {
+  const contents = fields.map(contentOf);
+  const isCommon = (content: Content): boolean =>
+    contents.filter((one) => one === content).length * 2 >= Math.max(1, contents.length);
+  return (['number', 'date', 'text'] as const).find(isCommon) ?? 'empty';
+}
+
+/** `2024-01-31 08:00` has the spelling `date 9-9-9 9:9`. */
+function spellingOf(field: string | null): string {
+  const form = (field ?? '').replaceAll(/\d+/g, '9').replaceAll(/\p{L}+/gu, 'a');
+  return `${fieldKind(field)} ${form}`;
+}
+
+/** The first column if no other has more numbers and times, else the one with the most times, else with the most numbers. */
+function findKeyColumn(records: readonly CsvRecord[], width: number): number {
+  const best = (test: (field: string | null) => boolean): { column: number; count: number } => {
+    const counts = Array.from(
+      { length: width },
+      (_, i) => records.filter(({ fields }) => test(fields[i]!)).length,
+    );
+    const count = counts.reduce((a, b) => Math.max(a, b), 0);
+    return { column: Math.max(0, counts.indexOf(count)), count };
+  };
+  const values = best(isValue);
+  if (values.column === 0) return 0;
+  const times = best((field) => isTimeKind(fieldKind(field)));
+  return times.count * 2 >= values.count ? times.column : values.column;
+}
