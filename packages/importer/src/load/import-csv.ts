@@ -9,6 +9,7 @@ import { rowsOf } from '../read/table-file.ts';
 import type { Value } from '../values/converters.ts';
 import { BatchWriter } from './batch-writer.ts';
 import { ColumnWidener } from './column-widener.ts';
+import type { BetterTime } from './repeat-watch.ts';
 import { valueColumns, type Row } from './row-converter.ts';
 import { RowSequencer } from './row-sequencer.ts';
 import { Tally, type RefusedRow } from './tally.ts';
@@ -23,6 +24,8 @@ export interface ImportSummary {
   /** Rows with the table and timestamp of an earlier row; the database's `update` option decides which one stays. */
   readonly repeated: number;
   readonly firstRepeatedLine: number | undefined;
+  /** Set if other columns of times tell the repeated rows apart, and no column of devices does. */
+  readonly betterTime: BetterTime | undefined;
   readonly refused: number;
   /** The first of the refused rows. */
   readonly refusedRows: readonly RefusedRow[];
@@ -203,6 +206,7 @@ function summaryOf(plan: ImportPlan, tally: Tally, pass?: Pass): ImportSummary {
     discarded,
     repeated,
     firstRepeatedLine,
+    betterTime: pass?.sequencer.repeatWatch?.betterTime(),
     refused,
     refusedRows,
     time,

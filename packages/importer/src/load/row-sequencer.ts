@@ -1,10 +1,12 @@
 import type { ImportJob, ImportPlan } from '../plan/import-plan.ts';
+import { checkRefusedLine } from '../plan/skipped-names.ts';
 import type { CsvRecord } from '../read/record-reader.ts';
 import { resolveRun } from '../time/repeated-hour.ts';
 import type { TimeConverter } from '../time/time-converter.ts';
 import { offsetText } from '../time/time-reading.ts';
 import type { Destination } from './destinations.ts';
 import { detached } from './record-values.ts';
+import { RepeatWatch } from './repeat-watch.ts';
 import { RowConverter, type Row } from './row-converter.ts';
 import type { Tally } from './tally.ts';
 
@@ -21,6 +23,9 @@ export class RowSequencer {
   /** The rows with the earliest and the latest time. */
   first: Row | undefined;
   last: Row | undefined;
+  /** Undefined if the file has no other times. */
+  readonly repeatWatch: RepeatWatch | undefined;
+  readonly #plan: ImportPlan;
   readonly #converter: RowConverter;
   readonly #time: TimeConverter;
   readonly #tally: Tally;
@@ -33,7 +38,10 @@ export class RowSequencer {
   readonly #ready: Row[] = [];
   readonly #counts = { byOrder: 0, byDefault: 0, shifted: 0 };
 
-  constructor(plan: ImportPlan, { target, options }: ImportJob, tally: Tally) {
+  constructor(plan: ImportPlan, job: ImportJob, tally: Tally) {
+    const { target, options } = job;
+    this.repeatWatch = RepeatWatch.of(plan, job);
+    this.#plan = plan;
     this.#converter = new RowConverter(plan, target);
     this.#time = this.#converter.timeConverter;
     this.#tally = tally;
@@ -42,12 +50,16 @@ export class RowSequencer {
     this.#mayShift = options.skipped_hour === 'shift';
   }
 
-  /** Counts a record as read. Returns its row, or counts it as refused. Throws ImportError if too many are. */
+  /** Counts a record as read. Returns its row, or counts it as refused. Throws ImportError if too many are, or if it contradicts the columns' order. */
   convert(record: CsvRecord): Row | undefined {
     this.#tally.read++;
     const row = this.#converter.convert(record);
-    if (!('reason' in row)) return row;
+    if (!('reason' in row)) {
+      this.repeatWatch?.add(record, row);
+      return row;
+    }
     this.#tally.refuse(record.line, row.reason);
+    checkRefusedLine(this.#plan.bindingsByPosition, record, this.#plan.file.layout.width);
     return undefined;
   }
 
@@ -124,6 +136,7 @@ export class RowSequencer {
     row.doneLine = Math.min(row.line, this.#heldSince - 1);
     this.#ready.push(row);
     row.isRepeat = this.#converter.destinations.repeats.isRepeat(destination.seen, ms, nanos);
+    if (row.isRepeat) this.repeatWatch?.addRepeat(row);
     destination.order.add(exactMs(row));
     if (this.first === undefined || isBefore(row, this.first)) this.first = row;
     if (this.last === undefined || isBefore(this.last, row)) this.last = row;

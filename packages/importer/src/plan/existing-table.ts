@@ -2,9 +2,11 @@
 import { ImportError, shown, shownList } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import type { TableFile } from '../read/table-file.ts';
+import type { ColumnProfile } from '../values/column-profile.ts';
 import { isTimeName } from '../values/field-kind.ts';
 import {
   columnNamed,
+  partsOf,
   tbnameColumn,
   usedColumns,
   type Binding,
@@ -13,7 +15,8 @@ import {
 import { isOtherHeading, lostHeadingNotes, matchNames } from './match-names.ts';
 import { checkSkippedNames } from './skipped-names.ts';
 import type { TableColumn, TableSchema } from './table-schema.ts';
-import { findTime, type TimeChoice } from './time-columns.ts';
+import { timeOption } from './time-candidates.ts';
+import { checkPlacedTime, findTime, type TimeChoice, type TimeClues } from './time-columns.ts';
 import { halfOfDay } from './time-parts.ts';
 
 type Slot = TableColumn & Pick<Binding, 'role'>;
@@ -31,6 +34,13 @@ export interface MatchContext {
   readonly notes: string[];
   /** Receives the columns for `ImportPlan.vacantColumns`. */
   readonly vacantColumns: FileColumn[];
+  /** Receives `ImportPlan.bindingsByPosition`. */
+  readonly bindingsByPosition: Binding[];
+}
+
+/** A `MatchContext` with what the choice of the time needs. */
+interface Matching extends MatchContext {
+  readonly timeClues: TimeClues;
 }
 
 /**
@@ -49,10 +59,13 @@ export function matchColumns(all: readonly FileColumn[], context: MatchContext):
   let columns = usedColumns(all, options);
   const nameSource =
     isSupertable && !slots.includes(TBNAME) ? tbnameColumn(columns, options) : undefined;
+  const keys = [...matchNames(columns, schema.tags).keys()];
+  if (nameSource !== undefined) keys.push(nameSource);
+  const timeClues = { columns, keys, options, sample: context.file.sample, areUnplaced: true };
   // A column may name the child table and also be one of its tags.
   if (nameSource !== undefined && matchNames([nameSource], slots).size === 0)
     columns = columns.filter((column) => column !== nameSource);
-  const bindings = match(columns, slots, context);
+  const bindings = match(columns, slots, { ...context, timeClues });
   if (nameSource !== undefined) bindings.push({ ...TBNAME, source: nameSource });
   if (!bindings.some(({ role }) => role === 'time'))
     throw new ImportError(
@@ -71,7 +84,19 @@ export function matchColumns(all: readonly FileColumn[], context: MatchContext):
         `option tags: the supertable exists, and ${shown(name)} is not one of its tags`,
       );
   }
+  if (listed === undefined && options.time === undefined) checkTime(bindings, timeClues);
   return bindings;
+}
+
+/** Throws ImportError if the column that is left for the timestamp loses rows that another would keep. */
+function checkTime(bindings: readonly Binding[], clues: TimeClues): void {
+  const time = bindings.find(({ role }) => role === 'time')!;
+  // The table's own name for it is the user's choice, and so is the order of a file without names.
+  if (time.source.heading === '' || matchNames(partsOf(time), [time]).size > 0) return;
+  const keys = bindings
+    .filter(({ role }) => role === 'tag' || role === 'tbname')
+    .map(({ source }) => source);
+  checkPlacedTime(time, { ...clues, keys });
 }
 
 function slotsOf({ columns, tags }: TableSchema, listed: readonly string[] | undefined): Slot[] {
@@ -91,11 +116,7 @@ function slotsOf({ columns, tags }: TableSchema, listed: readonly string[] | und
   );
 }
 
-function match(
-  used: readonly FileColumn[],
-  slots: readonly Slot[],
-  context: MatchContext,
-): Binding[] {
+function match(used: readonly FileColumn[], slots: readonly Slot[], context: Matching): Binding[] {
   const { listed, options, notes, file } = context;
   const earlierNotes = notes.length;
   const named = matchNames(used, slots);
@@ -111,12 +132,12 @@ function match(
   );
   const bind = (slot: Slot, source: FileColumn): Binding => {
     if (slot !== timeSlot) return { ...slot, source };
-    const { others, pattern, hasBareHour, milliseconds } = time ?? {};
+    const { clockDigits, others, pattern, hasBareHour, milliseconds } = time ?? {};
     if (others !== undefined)
       return { ...slot, source, others, pattern, hasBareHour, milliseconds };
     // AM or PM belongs to the time even if the table also has a column for it.
     const suffix = time?.suffix ?? halfOfDay(time?.clock ?? source, columns);
-    return { ...slot, source, clock: time?.clock, suffix, milliseconds };
+    return { ...slot, source, clock: time?.clock, clockDigits, suffix, milliseconds };
   };
   if (time !== undefined && timeSlot !== undefined) {
     if (namedTime !== undefined) named.delete(namedTime);
@@ -154,6 +175,8 @@ function match(
       context,
     );
   }
+  if (namedTime !== undefined && time !== undefined && unknown.includes(namedTime))
+    throw displacedTime(namedTime, time);
   checkTimeParts(unknown, (time ?? namedTime) !== undefined ? undefined : timeSlot, time);
   throw mismatch(rest, unknown, slots, file);
 }
@@ -162,10 +185,13 @@ function match(
 function checkPositions(
   bindings: readonly Binding[],
   named: ReadonlyMap<FileColumn, Slot>,
-  { file, notes }: MatchContext,
+  { file, notes, bindingsByPosition }: MatchContext,
 ): void {
   const guessed = bindings.filter(({ role, source }) => role !== 'time' && !named.has(source));
-  if (guessed.length > 0) checkSkippedNames(bindings, file.layout);
+  if (guessed.length > 0) {
+    checkSkippedNames(bindings, file);
+    bindingsByPosition.push(...bindings);
+  }
   const renamed = guessed
     .filter(({ source }) => source.heading !== '')
     .map(({ source, name }) => `${shown(source.heading)} to ${name}`);
@@ -209,10 +235,10 @@ function timeAmong(
   slots: readonly Slot[],
   named: ReadonlyMap<FileColumn, Slot>,
   namedTime: FileColumn | undefined,
-  context: MatchContext,
+  context: Matching,
 ): TimeChoice | undefined {
-  const { options } = context;
-  if (options.time !== undefined) return findTime(columns, options);
+  const { options, timeClues } = context;
+  if (options.time !== undefined) return findTime(columns, timeClues);
   // Several columns make up the time only if the table has no place for the others.
   const hasPlaceForAll =
     hasOrder(context) &&
@@ -221,7 +247,7 @@ function timeAmong(
   if (hasPlaceForAll) return undefined;
   const time = findTime(
     columns.filter((column) => !named.has(column) || column === namedTime),
-    options,
+    timeClues,
   );
   return namedTime === undefined || time?.source === namedTime || time?.clock === namedTime
     ? time
@@ -240,18 +266,38 @@ function withoutSurplus(
     heading === '' && profile.values + profile.missing === 0;
   while (kept.length > slots.length && isUnused(kept.at(-1)!)) kept.pop();
   const [first] = kept;
-  if (
-    first === undefined ||
-    first.heading !== '' ||
-    named.size < kept.length - 1 ||
-    named.size === 0
-  )
-    return kept;
-  const { profile } = first;
-  const hasTime = [...named.values()].some(({ role }) => role === 'time');
-  if (!hasTime || profile.integers !== profile.values) return kept;
+  if (first === undefined || !areRowNumbers(first, kept.slice(1), slots, named)) return kept;
   notes.push('the first column has no name and is skipped as row numbers');
   return kept.slice(1);
+}
+
+/** Whether a first column has integers and no heading, and the table needs only the others. */
+function areRowNumbers(
+  { heading, profile }: FileColumn,
+  others: readonly FileColumn[],
+  slots: readonly Slot[],
+  named: ReadonlyMap<FileColumn, Slot>,
+): boolean {
+  if (heading !== '' || profile.integers !== profile.values) return false;
+  const unnamed = others.filter((column) => !named.has(column));
+  const hasNamedTime = [...named.values()].some(({ role }) => role === 'time');
+  if (hasNamedTime && unnamed.length === 0) return true;
+  const holdsTimes = (one: ColumnProfile): boolean =>
+    one.isDate || one.isCompactDate || one.epochUnit !== undefined;
+  // The integers may be the timestamps, or the file may have no header at all.
+  if (holdsTimes(profile) || others.some((column) => column.heading === '')) return false;
+  if (!hasNamedTime && !unnamed.some((column) => holdsTimes(column.profile))) return false;
+  // A column list may begin with a column for them.
+  return slots[0]?.role === 'time' || others.length >= slots.length;
+}
+
+/** The option `time` names other columns than the one that has the name of the table's timestamp. */
+function displacedTime({ name }: FileColumn, time: TimeChoice): ImportError {
+  const option = timeOption(time);
+  return new ImportError(
+    `option time: the table exists, and its timestamp is ${name}, which cannot change; to time the rows by ${option}, drop the table or import into a new one, ` +
+      `or add ignore='${name}' to store ${option} in that column`,
+  );
 }
 
 function mismatch(

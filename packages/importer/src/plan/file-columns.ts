@@ -7,6 +7,7 @@ import type { TableFile } from '../read/table-file.ts';
 import { ColumnProfile } from '../values/column-profile.ts';
 import type { TimePattern } from '../values/time-pattern.ts';
 import { unitInLabel } from '../values/units.ts';
+import { clockText } from './digit-clock.ts';
 
 /** One column of a file. */
 export interface FileColumn {
@@ -32,6 +33,8 @@ export interface TimeSource {
   readonly source: FileColumn;
   /** The time of day, if `source` has only the date. */
   readonly clock?: FileColumn | undefined;
+  /** Set if `clock` has no separators, as in `093500`; see `DigitClock`. */
+  readonly clockDigits?: number | undefined;
   /** What follows the time of day: AM or PM, or an offset. */
   readonly suffix?: FileColumn | undefined;
   /** In place of those two, the further columns of a pattern, or those of a bare hour. */
@@ -164,7 +167,7 @@ export function partsOf(time: TimeSource): FileColumn[] {
 
 /** A row's value. A missing part of a time becomes `?`, which makes it invalid. */
 export function fieldOf(
-  { source, clock, suffix, others, hasBareHour }: TimeSource,
+  { source, clock, clockDigits, suffix, others, hasBareHour }: TimeSource,
   fields: CsvRecord['fields'],
 ): string | null {
   let field = fields[source.index] ?? null;
@@ -174,6 +177,9 @@ export function fieldOf(
     if (hasBareHour !== true) return [field, ...parts].join(' ');
     return `${field} ${parts.join(':')}${parts.length === 1 ? ':00' : ''}`;
   }
-  if (clock !== undefined) field += ` ${fields[clock.index] ?? '?'}`;
+  if (clock !== undefined) {
+    const text = fields[clock.index] ?? '?';
+    field += ` ${clockDigits === undefined ? text : clockText(text, clockDigits)}`;
+  }
   return suffix === undefined ? field : `${field} ${fields[suffix.index] ?? '?'}`;
 }

@@ -67,6 +67,8 @@ export interface ImportPlan {
   readonly fileColumns: readonly FileColumn[];
   /** Those that the table lacks and the first rows leave out. A later row with such a value is refused. */
   readonly vacantColumns: readonly FileColumn[];
+  /** Empty unless position has decided for some column. No line may then have the table's names in another order. */
+  readonly bindingsByPosition: readonly Binding[];
   /** Empty if the file has no rows. */
   readonly columns: readonly PlannedColumn[];
   readonly precision: Precision;
@@ -99,7 +101,8 @@ export async function planImport(job: ImportJob, maxRows = Infinity): Promise<Im
     const notes = unusedOptionNotes(file, job.options);
     const columns = fileColumns(file, job.options);
     const vacantColumns: FileColumn[] = [];
-    const plan = { fileColumns: columns, vacantColumns, notes, statements: [] };
+    const bindingsByPosition: Binding[] = [];
+    const plan = { fileColumns: columns, vacantColumns, bindingsByPosition, notes, statements: [] };
     if (file.sample.length === 0 && file.isAtEnd)
       return { ...plan, file, columns: [], precision: dbPrecision ?? 'ms' };
     const options = withTimeColumns(job.options, columns, file);
@@ -118,6 +121,7 @@ export async function planImport(job: ImportJob, maxRows = Infinity): Promise<Im
         file,
         notes,
         vacantColumns,
+        bindingsByPosition,
       });
     }
     const precision = dbPrecision ?? precisionFor(bindings, options);

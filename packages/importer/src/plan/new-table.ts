@@ -28,18 +28,20 @@ const UNIT_DIGITS = { s: 0, ms: 3, us: 6, ns: 9, excel: 3 } as const;
 /** The columns and tags of a new table. Throws ImportError. */
 export function deriveColumns(
   all: readonly FileColumn[],
-  { format, types: declared }: TableFile,
+  { format, sample, types: declared }: TableFile,
   options: ImportOptions,
   notes: string[],
 ): Binding[] {
   if (all.some(({ heading }) => hasInvalidBytes(heading)))
     throw encodingError('the header is not valid UTF-8');
   const columns = usedColumns(all, options);
-  const choice = findTime(columns, options);
+  const tags = new Set(options.tags?.map((name) => columnNamed(columns, name, 'tags')));
+  const nameSource = tbnameColumn(columns, options);
+  const keys = nameSource === undefined ? [...tags] : [...tags, nameSource];
+  const choice = findTime(columns, { columns, keys, sample, options });
   if (choice === undefined) throw noTimeColumn(columns, format);
   const { notes: alternatives, ...time } = choice;
   notes.push(...alternatives);
-  const tags = new Set(options.tags?.map((name) => columnNamed(columns, name, 'tags')));
   const types = new Map(
     Array.from(options.types ?? [], ([name, type]) => [columnNamed(all, name, 'types'), type]),
   );
@@ -52,7 +54,6 @@ export function deriveColumns(
         `the numbers in column ${name} have no known unit; set time_unit to s, ms, us, ns or excel, or give a pattern with time_format`,
       );
   }
-  const nameSource = tbnameColumn(columns, options);
   const hasOwnName = time.source.heading !== '' && (time.clock ?? time.others?.[0]) === undefined;
   const timeName =
     hasOwnName || columns.some(({ name }) => name === 'ts') ? time.source.name : 'ts';
@@ -128,7 +129,7 @@ function withRoomToGrow(
 /** The precision that keeps all timestamps of a file. */
 export function precisionFor(bindings: readonly Binding[], options: ImportOptions): Precision {
   let digits = 0;
-  for (const { type, source, clock, pattern } of bindings) {
+  for (const { type, source, clock, clockDigits, pattern } of bindings) {
     if (type !== 'timestamp') continue;
     if (pattern !== undefined) {
       digits = Math.max(digits, pattern.fractionDigits);
@@ -139,6 +140,7 @@ export function precisionFor(bindings: readonly Binding[], options: ImportOption
     if (unit !== undefined && unit !== 'excel')
       digits = Math.max(digits, UNIT_DIGITS[unit] + profile.decimalDigits);
     digits = Math.max(digits, profile.secondDigits, clock?.profile.secondDigits ?? 0);
+    if (clockDigits !== undefined) digits = Math.max(digits, clock!.profile.decimalDigits);
   }
   return digits > 6 ? 'ns' : digits > 3 ? 'us' : 'ms';
 }

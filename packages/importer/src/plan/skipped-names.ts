@@ -1,39 +1,73 @@
+/** Makes sure that columns do not go by position while some line has the table's names in another order. */
 import { ImportError, shown } from '../import-error.ts';
-import type { Layout } from '../read/layout.ts';
 import { filledWidth } from '../read/lines.ts';
 import { indexOfName } from '../read/names.ts';
 import type { CsvRecord } from '../read/record-reader.ts';
+import type { TableFile } from '../read/table-file.ts';
+import { isNumericType } from '../values/converter-for.ts';
 import { isTimeName } from '../values/field-kind.ts';
+import { isMissing } from '../values/numbers.ts';
 import type { Binding } from './file-columns.ts';
 
+/** Returns the position of a heading's binding. */
+type BindingOf = ReturnType<typeof indexOfName>;
+
+const WORD = /^[\p{L}#_]/u;
+
 /**
- * Throws ImportError if a skipped line has the table's names in other places than these bindings,
- * which go by position. That line may be the real header.
+ * Throws ImportError if a line of the sample that is no row has the table's names in other places
+ * than these bindings, which go by position. That line may be the real header.
  */
-export function checkSkippedNames(bindings: readonly Binding[], { preamble, width }: Layout): void {
+export function checkSkippedNames(
+  bindings: readonly Binding[],
+  { layout, sample }: TableFile,
+): void {
   const bindingOf = indexOfName(bindings.map(({ name }) => name));
-  for (const record of preamble) {
-    const headings = headingsOf(record, width);
-    const named = headings.flatMap((heading, at) => {
-      const binding = bindings[bindingOf(heading) ?? -1];
-      return binding === undefined || binding.role === 'time' ? [] : [{ at, binding }];
-    });
-    // A single name, as in `temp,Celsius`, is only a remark.
-    const hasTime = headings.some(
-      (heading) => bindingOf(heading) === 0 || isTimeName(heading ?? ''),
-    );
-    if (named.length + Number(hasTime) < 2) continue;
-    const misplaced = named.find(({ at, binding }) => at !== binding.source.index);
-    if (misplaced === undefined) continue;
-    const { at, binding } = misplaced;
-    // A line that has all the names in order may lack the first heading, of times or row numbers.
-    const isShifted = named.every((one) => one.at + 1 === one.binding.source.index);
-    if (isShifted && named.length === bindings.length - 1) continue;
-    throw new ImportError(
-      `line ${record.line} is not taken as the header, but has ${shown(binding.name)} in field ${at + 1}, whereas by position that column gets field ${binding.source.index + 1}; ` +
-        `if it is the header, set skip=${record.line - 1} and header='yes', or else list the table's columns in the file's order, as in insert into t (ts, a) file …`,
-    );
-  }
+  const typed = bindings.filter(({ type }) => type === 'timestamp' || isNumericType(type));
+  const hasWordForValue = ({ fields }: CsvRecord): boolean =>
+    typed.some(({ source }) => isWord(fields[source.index] ?? ''));
+  for (const record of [...layout.preamble, ...sample.filter(hasWordForValue)])
+    checkLine(record, bindings, bindingOf, layout.width);
+}
+
+/** The same for a line that is refused, which may lie beyond the sample. `width` is that of the layout. */
+export function checkRefusedLine(
+  bindings: readonly Binding[],
+  record: CsvRecord,
+  width: number,
+): void {
+  if (bindings.length === 0 || !record.fields.some((field) => isWord(field ?? ''))) return;
+  checkLine(record, bindings, indexOfName(bindings.map(({ name }) => name)), width);
+}
+
+function isWord(field: string): boolean {
+  return WORD.test(field) && !isMissing(field);
+}
+
+function checkLine(
+  record: CsvRecord,
+  bindings: readonly Binding[],
+  bindingOf: BindingOf,
+  width: number,
+): void {
+  const headings = headingsOf(record, width);
+  const named = headings.flatMap((heading, at) => {
+    const binding = bindings[bindingOf(heading) ?? -1];
+    return binding === undefined || binding.role === 'time' ? [] : [{ at, binding }];
+  });
+  // A single name, as in `temp,Celsius`, is only a remark.
+  const hasTime = headings.some((heading) => bindingOf(heading) === 0 || isTimeName(heading ?? ''));
+  if (named.length + Number(hasTime) < 2) return;
+  const misplaced = named.find(({ at, binding }) => at !== binding.source.index);
+  if (misplaced === undefined) return;
+  const { at, binding } = misplaced;
+  // A line that has all the names in order may lack the first heading, of times or row numbers.
+  const isShifted = named.every((one) => one.at + 1 === one.binding.source.index);
+  if (isShifted && named.length === bindings.length - 1) return;
+  throw new ImportError(
+    `line ${record.line} is not taken as the header, but has ${shown(binding.name)} in field ${at + 1}, whereas by position that column gets field ${binding.source.index + 1}; ` +
+      `if it is the header, set skip=${record.line - 1} and header='yes', or else list the table's columns in the file's order, as in insert into t (ts, a) file …`,
+  );
 }
 
 /** A line of names may have another separator than the rows, as in `# time temp hum`. */

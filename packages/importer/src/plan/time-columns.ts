@@ -1,137 +1,117 @@
-/** Chooses the timestamp among the columns of a file. */
+/** Chooses the timestamp among the columns of a file, by the rows that each candidate would keep. */
+import { ImportError } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
+import type { CsvRecord } from '../read/record-reader.ts';
 import { isTimeName } from '../values/field-kind.ts';
 import { columnNamed, partsOf, type FileColumn, type TimeSource } from './file-columns.ts';
-import { Certainty, certaintyOf, isEvent, isSecondary } from './time-names.ts';
-import { clockOf, halfOfDay, listedTime, timeInNumbers, unusedClockNotes } from './time-parts.ts';
+import { timeCandidates, timeOption, type TimeCandidate } from './time-candidates.ts';
+import { Certainty, certaintyOf, isSecondary } from './time-names.ts';
+import { listedTime, unusedClockNotes } from './time-parts.ts';
+import { MIN_GAIN, TimeTrial, type TrialColumns } from './time-trial.ts';
 
 /** The chosen columns, and notes that name the alternatives. */
 export interface TimeChoice extends TimeSource {
   readonly notes: readonly string[];
 }
 
-/**
- * What a column holds. An `instant` is a date with a time of day, an `epoch` is a number that looks
- * like a time, and any other `number` counts only with the option `time_unit`.
- */
-type Content = 'instant' | 'day' | 'epoch' | 'number';
-/** What its name suggests: `time` is named, `updated_at` is secondary, and `x` is unnamed. */
-type Naming = 'named' | 'secondary' | 'unnamed';
-type Candidate = `${Naming} ${Content}`;
-
-/** The likeliest timestamps first. Within a rank, the first column wins. */
-const RANKS: readonly (readonly Candidate[])[] = [
-  ['named instant'],
-  ['named day'],
-  ['named epoch'],
-  // A date is a time whatever its name, so a secondary name counts against it.
-  ['unnamed instant'],
-  ['secondary instant'],
-  ['unnamed day', 'named number'],
-  ['secondary day'],
-  // A number may be a serial number, so even a secondary name counts for it.
-  ['secondary epoch'],
-  ['unnamed epoch'],
-  ['secondary number'],
-  ['unnamed number'],
-];
-
-/** A few repeated times, as when clocks go back, are no reason to take another column. */
-const MIN_GAIN = 1.1;
-
-/** The columns that the option `time` names, else the likeliest; undefined if none has times. */
-export function findTime(
-  columns: readonly FileColumn[],
-  options: ImportOptions,
-): TimeChoice | undefined {
-  const listed = options.time?.map((name) => columnNamed(columns, name, 'time')) ?? [];
-  if (listed.length > 0) return { ...listedTime(listed, columns, options.time_format), notes: [] };
-
-  const ranked = rankedColumns(columns, options);
-  let [source] = ranked;
-  if (source === undefined) {
-    const numbers = timeInNumbers(columns);
-    return numbers && { ...numbers, notes: [] };
-  }
-  const rivals = ranked.filter(({ profile, heading }) => profile.isDate || isTimeName(heading));
-  for (const other of rivals) if (displaces(other, source, columns)) source = other;
-
-  const clock = clockOf(source, columns);
-  const notes = rivalNotes(source, rivals, columns);
-  if (clock === undefined) notes.push(...unusedClockNotes(source, columns));
-  return { source, clock, suffix: halfOfDay(clock ?? source, columns), notes };
-}
-
-/** The columns that may hold times, in the order of `RANKS`. */
-function rankedColumns(columns: readonly FileColumn[], options: ImportOptions): FileColumn[] {
-  const byRank = RANKS.map((): FileColumn[] => []);
-  for (const column of columns) {
-    const content = contentOf(column, columns, options);
-    if (content === undefined) continue;
-    const candidate: Candidate = `${namingOf(column)} ${content}`;
-    const rank = RANKS.findIndex((candidates) => candidates.includes(candidate));
-    byRank[rank]!.push(column);
-  }
-  return byRank.flat();
-}
-
-function contentOf(
-  column: FileColumn,
-  all: readonly FileColumn[],
-  options: ImportOptions,
-): Content | undefined {
-  const { profile } = column;
-  if (profile.isDate)
-    return profile.hasClock || clockOf(column, all) !== undefined ? 'instant' : 'day';
-  if (profile.isCompactDate || profile.epochUnit !== undefined) return 'epoch';
-  const numbers = Math.max(profile.pointNumbers, profile.commaNumbers);
-  const isNumeric = numbers > 0 && numbers * 2 >= profile.values;
-  return isNumeric && options.time_unit !== undefined ? 'number' : undefined;
-}
-
-function namingOf({ heading, profile }: FileColumn): Naming {
-  if (isSecondary(heading)) return 'secondary';
-  return isTimeName(heading) || (profile.isDate && isEvent(heading)) ? 'named' : 'unnamed';
+/** What the choice of a time rests on. */
+export interface TimeClues extends TrialColumns {
+  readonly sample: readonly CsvRecord[];
+  readonly options: ImportOptions;
+  /** The table exists, and has no place for the columns that are offered. */
+  readonly areUnplaced?: boolean;
 }
 
 /**
- * Whether `other` is the timestamp although it ranks after `chosen`, under which rows would share a
- * time and be lost. More distinct times alone do not decide: devices that report at the same `time`
- * may each have their own `updated_at`.
+ * The columns that the option `time` names, else the best of those `offered`; undefined if none has
+ * times. Throws ImportError if the user must choose.
  */
-function displaces(other: FileColumn, chosen: FileColumn, all: readonly FileColumn[]): boolean {
-  const otherTimes = distinctTimes(other, all);
-  const chosenTimes = distinctTimes(chosen, all);
+export function findTime(offered: readonly FileColumn[], clues: TimeClues): TimeChoice | undefined {
+  const { options, sample } = clues;
+  const listed = options.time?.map((name) => columnNamed(offered, name, 'time')) ?? [];
+  if (listed.length > 0)
+    return { ...listedTime(listed, offered, sample, options.time_format), notes: [] };
+
+  const candidates = timeCandidates(offered, sample, options);
+  let [chosen] = candidates;
+  if (chosen === undefined) return undefined;
+  const trial = new TimeTrial(sample, clues);
+  for (const rival of candidates.slice(1)) {
+    const completes =
+      rival.isFiner && !rival.isDoubtful && rival.time.source === chosen.time.source;
+    const isBetter =
+      (completes && clues.areUnplaced === true && !chosen.isFiner) ||
+      hasBetterName(rival, chosen.time, trial) ||
+      trial.verdict(chosen.time, rival) === 'yields';
+    if (isBetter) chosen = rival;
+  }
+  checkAgainst(chosen.time, candidates, trial);
+  return { ...chosen.time, notes: notesOn(chosen, candidates, offered) };
+}
+
+/** Throws ImportError if a time that only its place has chosen loses rows that other columns would keep. */
+export function checkPlacedTime(time: TimeSource, clues: TimeClues): void {
+  const { columns, sample, options } = clues;
+  checkAgainst(time, timeCandidates(columns, sample, options), new TimeTrial(sample, clues));
+}
+
+function checkAgainst(
+  time: TimeSource,
+  candidates: readonly TimeCandidate[],
+  trial: TimeTrial,
+): void {
+  const own = timeOption(time);
+  const rival = candidates.find(
+    (one) => timeOption(one.time) !== own && trial.verdict(time, one) !== 'stays',
+  );
+  if (rival === undefined) return;
+  const other = timeOption(rival.time);
+  throw new ImportError(
+    `a table keeps one row per timestamp, so of the first rows, ${own} would keep ${trial.keptRows(time)} and ${other} would keep ${trial.keptRows(rival.time)}; ` +
+      `set time='${other}', or time='${own}' if the rows really repeat, or tags='<column>' if a column names their devices`,
+  );
+}
+
+/** Whether a rival has more times and the clearer name. It then wins even if devices explain the difference. */
+function hasBetterName(rival: TimeCandidate, time: TimeSource, trial: TimeTrial): boolean {
+  const other = rival.time.source;
+  const chosen = time.source;
+  if (rival.isDoubtful || other === chosen) return false;
+  if (!other.profile.isDate && !isTimeName(other.heading)) return false;
+  const otherTimes = trial.distinctTimes(rival.time);
+  const chosenTimes = trial.distinctTimes(time);
   const otherCertainty = certaintyOf(other.heading);
   const chosenCertainty = certaintyOf(chosen.heading);
   // InfluxDB's `_time` must beat `_start` even in an export of one row.
   if (otherCertainty === Certainty.plain && chosenCertainty === Certainty.none)
     return otherTimes >= chosenTimes;
-  if (otherTimes < chosenTimes * MIN_GAIN) return false;
+  if (otherTimes === 0 || otherTimes < chosenTimes * MIN_GAIN) return false;
   if (otherCertainty !== chosenCertainty) return otherCertainty > chosenCertainty;
   // The names are equally clear. Files tend to begin with the timestamp, and it is seldom constant.
   if (other.index < chosen.index) return true;
-  return chosenTimes === 1 && !isSecondary(other.heading);
+  const isConstant = partsOf(time).every(({ profile }) => profile.distinctValues === 1);
+  return isConstant && !isSecondary(other.heading);
 }
 
-/** An estimate of the different timestamps that a column gives, with its time of day. */
-function distinctTimes(column: FileColumn, all: readonly FileColumn[]): number {
-  const { distinctValues, values } = column.profile;
-  const timesPerValue = clockOf(column, all)?.profile.distinctValues ?? 1;
-  return Math.min(values, distinctValues * timesPerValue);
-}
-
-/** Names the best alternative to the chosen column. */
-function rivalNotes(
-  chosen: FileColumn,
-  rivals: readonly FileColumn[],
-  all: readonly FileColumn[],
+/** Names the best alternative, and says how a clock was read or why none was. */
+function notesOn(
+  { time, isFiner }: TimeCandidate,
+  candidates: readonly TimeCandidate[],
+  columns: readonly FileColumn[],
 ): string[] {
-  const source = rivals.find((other) => other !== chosen);
-  const rival = source === undefined ? timeInNumbers(all) : { source, clock: clockOf(source, all) };
-  if (rival === undefined) return [];
-  const names = partsOf(rival).map(({ name }) => name);
-  return [
-    `the timestamp is column ${chosen.name}, not ${rival.source.name}; time='${names.join()}' overrides this`,
-  ];
+  const { source, clock, clockDigits } = time;
+  const notes: string[] = [];
+  const rival = candidates.find(
+    (one) => !one.isDoubtful && !one.isFiner && one.time.source !== source,
+  );
+  if (rival !== undefined)
+    notes.push(
+      `the timestamp is column ${source.name}, not ${rival.time.source.name}; time='${timeOption(rival.time)}' overrides this for a new table`,
+    );
+  if (clock !== undefined && clockDigits !== undefined)
+    notes.push(
+      `column ${clock.name} is read as the time of day, with two digits each for the hour, the minute and any second; otherwise set time='${timeOption(time)}' and time_format`,
+    );
+  if (clock === undefined && !isFiner) notes.push(...unusedClockNotes(source, columns));
+  return notes;
 }

@@ -10,6 +10,11 @@ const START = /\b(?:start|begin|from)\b/i;
 /** When a row was handled, or its period ended. */
 const SECONDARY =
   /\b(?:updat|modif|creat|insert|receiv|upload|export|import|ingest|sync|install|calibrat|expir|(?:end|until)\b)|更新|修改|创建|入库|上传|结束/i;
+/** When a row was last corrected. */
+const REVISION = /\b(?:updat|modif|revis|correct|chang|edit)|更新|修改/i;
+const SAMPLE = /\b(?:sample|measure(?:ment)?|observation|obs|reading|event)\b/i;
+const DEVICE =
+  /\b(?:device|dev|sensor|station|meter|host|node|site|machine|asset|vehicle|channel|serial|ticker|symbol|name|tag|gerät)s?(?:id)?\b|\w id\b|设备|站点|测点/i;
 const CLOCK =
   /\b(?:time(?:stamp)?|clock|hour|(?:uhr)?zeit|tijd(?:stip)?|tid|heure|hora|ora|start|from|von|period|interval|utc|gmt|hh:?mm)\b|时间|时刻|时段|時間|時刻|время/i;
 const NOT_CLOCK =
@@ -49,6 +54,23 @@ export function isSecondary(heading: string): boolean {
 export function isEvent(heading: string): boolean {
   const words = spaced(heading);
   return READING.test(words) || START.test(words);
+}
+
+/** Whether a name such as `time`, `sample_time` or `start` says that this is the time of the reading. */
+export function isClearTime(heading: string): boolean {
+  const words = spaced(heading);
+  if (PLAIN.test(words)) return true;
+  return !SECONDARY.test(words) && (isEvent(heading) || SAMPLE.test(words));
+}
+
+/** Whether a name such as `updated_at` denotes the time of a correction. */
+export function isRevision(heading: string): boolean {
+  return REVISION.test(spaced(heading));
+}
+
+/** Whether a name such as `sensor` or `pump_id` denotes the source of a row. A bare `id` may number the rows. */
+export function isDeviceName(heading: string): boolean {
+  return DEVICE.test(spaced(heading));
 }
 
 /** Whether a name denotes a time of day: `clock` does plainly, `local clock` in part, and `run time` denies it. */

@@ -3,6 +3,7 @@ import { ImportError, shown } from '../import-error.ts';
 import type { CsvRecord } from '../read/record-reader.ts';
 import { parseDate } from '../values/dates.ts';
 import { TimePattern } from '../values/time-pattern.ts';
+import { digitClockOf } from './digit-clock.ts';
 import { fieldOf, partsOf, type FileColumn, type TimeSource } from './file-columns.ts';
 import { MILLISECONDS_NAME, PART_NAMES, clockNaming } from './time-names.ts';
 
@@ -18,12 +19,13 @@ const EXAMINED_ROWS = 20;
 export function listedTime(
   listed: readonly FileColumn[],
   all: readonly FileColumn[],
+  sample: readonly CsvRecord[],
   pattern: TimePattern | undefined,
 ): TimeSource {
   const milliseconds = listed.slice(1).find(isMilliseconds);
   if (pattern === undefined && milliseconds !== undefined) {
     const rest = listed.filter((column) => column !== milliseconds);
-    return { ...listedTime(rest, all, undefined), milliseconds };
+    return { ...listedTime(rest, all, sample, undefined), milliseconds };
   }
   const [source, ...others] = listed as [FileColumn, ...FileColumn[]];
   if (pattern !== undefined) return { source, others, pattern };
@@ -36,7 +38,9 @@ export function listedTime(
     throw new ImportError(
       `option time: these ${listed.length} columns need a pattern, such as time_format='YYYY MM DD HH24 MI'`,
     );
-  return { source, clock, suffix: suffix ?? halfOfDay(clock ?? source, all) };
+  const clockDigits =
+    clock && source.profile.isDay ? digitClockOf(clock, sample)?.count : undefined;
+  return { source, clock, clockDigits, suffix: suffix ?? halfOfDay(clock ?? source, all) };
 }
 
 /** The columns named year, month, day and so on, if there are at least these three. */
@@ -145,13 +149,14 @@ export function unusedMillisecondNotes(time: TimeSource, columns: readonly FileC
   ];
 }
 
-function isMilliseconds(column: FileColumn): boolean {
+/** Whether a column is named and filled like the milliseconds of a time. */
+export function isMilliseconds(column: FileColumn): boolean {
   const { heading, profile } = column;
   return MILLISECONDS_NAME.test(heading) && hasIntegers(column) && profile.maxBytes <= 3;
 }
 
 /** The columns whose values could complete a date: the nearest first, and of two as near, the later. */
-function timesOfDay(date: FileColumn, columns: readonly FileColumn[]): FileColumn[] {
+export function timesOfDay(date: FileColumn, columns: readonly FileColumn[]): FileColumn[] {
   if (!date.profile.isDay) return [];
   return columns
     .filter(hasTimesOfDay)
@@ -162,7 +167,8 @@ function distance(a: FileColumn, b: FileColumn): number {
   return Math.abs(a.index - b.index);
 }
 
-function isHour(column: FileColumn): boolean {
+/** Whether a column is named and filled like the hour of a date. */
+export function isHour(column: FileColumn): boolean {
   return (
     PART_NAMES.HH24.test(column.heading) && hasIntegers(column) && column.profile.maxBytes <= 2
   );

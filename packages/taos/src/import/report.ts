@@ -79,7 +79,9 @@ export function lossReport(file: string, summary: ImportSummary, isDryRun: boole
     const first = firstRepeatedLine === undefined ? '' : `, first in line ${firstRepeatedLine}`;
     lines.push(
       `  Repeated rows have the same time as an earlier row${first}. A table keeps one row per timestamp.`,
-      "  If the file has several devices, import it into a supertable: with (tags='<column>')",
+      summary.betterTime === undefined
+        ? "  If the file has several devices, import it into a supertable: with (tags='<column>')"
+        : `  Another time tells them apart. To keep them, import into a new table: with (time='${summary.betterTime.option}')`,
     );
   }
   if (stopped !== undefined) {

@@ -1,0 +1,152 @@
+/** The columns that may complete a time, although their values alone do not show it. */
+import type { CsvRecord } from '../read/record-reader.ts';
+import { TimePattern } from '../values/time-pattern.ts';
+import { digitClockOf } from './digit-clock.ts';
+import { partsOf, type FileColumn, type TimeSource } from './file-columns.ts';
+import { clockNaming } from './time-names.ts';
+import { halfOfDay, isHour, isMilliseconds, timesOfDay } from './time-parts.ts';
+
+/** A time with more columns. */
+export interface FinerTime {
+  readonly time: TimeSource;
+  /** The added column may mean something else. */
+  readonly isDoubtful: boolean;
+}
+
+/** The columns that may follow an hour. Anywhere else, `min` is a minimum. */
+const AFTER_HOUR = [/^(?:min(?:ute)?|m[imn]|分钟?)$/i, /^(?:sec(?:ond)?|ss|sekunde|秒)$/i];
+const HOUR_FORMAT = 'YYYY MM DD HH24';
+const LAST_HOUR = 24;
+const LAST_MINUTE = 59;
+const MIN_VALID_SHARE = 0.9;
+/** Further columns of times of day are no longer near the date. */
+const MAX_CLOCKS = 3;
+
+/** The finer forms of a time, the likeliest first. */
+export function finerTimes(
+  time: TimeSource,
+  columns: readonly FileColumn[],
+  sample: readonly CsvRecord[],
+): FinerTime[] {
+  const parts = partsOf(time);
+  const free = columns.filter((column) => !parts.includes(column));
+  const finer = [
+    ...withDigitClock(time, free, sample),
+    ...withHour(time, free, sample),
+    ...withMinute(time, free, sample),
+    ...withOtherClock(time, free),
+  ];
+  const finest = finer.find(({ isDoubtful }) => !isDoubtful)?.time ?? time;
+  return [...finer, ...withMilliseconds(finest, free, sample)];
+}
+
+/** `20240304,093500`. */
+function withDigitClock(
+  { source, clock }: TimeSource,
+  free: readonly FileColumn[],
+  sample: readonly CsvRecord[],
+): FinerTime[] {
+  if (!source.profile.isDay || clock !== undefined) return [];
+  const finer: FinerTime[] = [];
+  for (const column of free) {
+    const naming = clockNaming(column.heading);
+    const isNeighbour = Math.abs(column.index - source.index) === 1;
+    if (naming === 'denied' || (naming === 'none' && !isNeighbour)) continue;
+    const digits = digitClockOf(column, sample);
+    // Without a name, only the spelling tells such a clock from a reading.
+    if (digits === undefined || (naming === 'none' && !digits.isEvident)) continue;
+    const isNamed = naming === 'plain' || (naming === 'partial' && isNeighbour);
+    finer.push({
+      time: { source, clock: column, clockDigits: digits.count },
+      isDoubtful: !isNamed || !digits.isEvident,
+    });
+  }
+  return finer;
+}
+
+/** `2024-03-04,9` under `Date,Hour`, perhaps with a minute and a second. */
+function withHour(
+  { source, clock }: TimeSource,
+  free: readonly FileColumn[],
+  sample: readonly CsvRecord[],
+): FinerTime[] {
+  if (!source.profile.isDay || clock !== undefined) return [];
+  const hour = free.find((column) => isHour(column) && staysWithin(column, LAST_HOUR, sample));
+  if (hour === undefined) return [];
+  const others = [hour, ...partsAfterHour(hour, free, sample)];
+  return [{ time: { source, others, hasBareHour: true }, isDoubtful: false }];
+}
+
+/** `Year,Month,Day,Hour,Min`. */
+function withMinute(
+  { source, others = [], pattern }: TimeSource,
+  free: readonly FileColumn[],
+  sample: readonly CsvRecord[],
+): FinerTime[] {
+  if (pattern?.format !== HOUR_FORMAT) return [];
+  const later = partsAfterHour(others.at(-1)!, free, sample);
+  if (later.length === 0) return [];
+  const format = [HOUR_FORMAT, ...['MI', 'SS'].slice(0, later.length)].join(' ');
+  const time = { source, others: [...others, ...later], pattern: new TimePattern(format) };
+  return [{ time, isDoubtful: false }];
+}
+
+/** A column of values such as `07:45` that its name and place do not tie to the date. */
+function withOtherClock({ source }: TimeSource, free: readonly FileColumn[]): FinerTime[] {
+  return timesOfDay(source, free)
+    .filter(({ heading }) => clockNaming(heading) !== 'denied')
+    .slice(0, MAX_CLOCKS)
+    .map((clock) => ({
+      time: { source, clock, suffix: halfOfDay(clock, free) },
+      isDoubtful: true,
+    }));
+}
+
+/** A column named `ms` may also be a duration. */
+function withMilliseconds(
+  time: TimeSource,
+  free: readonly FileColumn[],
+  sample: readonly CsvRecord[],
+): FinerTime[] {
+  const milliseconds = free.find(isMilliseconds);
+  if (milliseconds === undefined || !risesWithin(time, milliseconds, sample)) return [];
+  return [{ time: { ...time, milliseconds }, isDoubtful: true }];
+}
+
+function partsAfterHour(
+  hour: FileColumn,
+  free: readonly FileColumn[],
+  sample: readonly CsvRecord[],
+): FileColumn[] {
+  const parts: FileColumn[] = [];
+  for (const name of AFTER_HOUR) {
+    const next = free.find(({ index }) => index === hour.index + parts.length + 1);
+    if (next === undefined || !name.test(next.heading)) break;
+    if (!staysWithin(next, LAST_MINUTE, sample)) break;
+    parts.push(next);
+  }
+  return parts;
+}
+
+/** Whether a column has integers from 0 to `last`. A day with a change of clocks may exceed that. */
+function staysWithin(column: FileColumn, last: number, sample: readonly CsvRecord[]): boolean {
+  const { index, profile } = column;
+  if (profile.integers < profile.pointNumbers || profile.hasNegative) return false;
+  const within = sample.filter(({ fields }) => Number(fields[index] ?? NaN) <= last);
+  return within.length >= sample.length * MIN_VALID_SHARE;
+}
+
+/** Whether a column never falls from one row to the next while the time stays the same. */
+function risesWithin(
+  time: TimeSource,
+  { index }: FileColumn,
+  sample: readonly CsvRecord[],
+): boolean {
+  const parts = partsOf(time);
+  return sample.every(({ fields }, at) => {
+    const before = sample[at - 1]?.fields;
+    if (before === undefined || parts.some((part) => before[part.index] !== fields[part.index]))
+      return true;
+    return Number(fields[index]) >= Number(before[index]);
+  });
+}

@@ -1,0 +1,132 @@
+import type { CsvRecord } from '../read/record-reader.ts';
+import { isMissing } from '../values/numbers.ts';
+import { partsOf, type FileColumn, type TimeSource } from './file-columns.ts';
+import type { TimeCandidate } from './time-candidates.ts';
+import { isClearTime, isDeviceName, isRevision } from './time-names.ts';
+
+/** What the rows say about a time and its rival: the time stays, the rival takes its place, or the user must choose. */
+export type Verdict = 'stays' | 'yields' | 'undecided';
+
+/** The columns that matter to the choice of a time. */
+export interface TrialColumns {
+  /** All that are imported. */
+  readonly columns: readonly FileColumn[];
+  /** Those that choose a row's table: its tags and its name. */
+  readonly keys: readonly FileColumn[];
+}
+
+/** A few repeated times, as when clocks go back, are no reason to take another column. */
+export const MIN_GAIN = 1.1;
+/** With devices, nearly every row has its own device and time. */
+const MIN_DEVICE_SHARE = 0.98;
+/** Rows are sent again or corrected about this often at most. Under a time that keeps fewer, they are different readings. */
+const MAX_VERSIONS = 3;
+
+/** Counts the rows that a table would keep of some rows under each time, and judges what it would lose. */
+export class TimeTrial {
+  readonly #rows: readonly CsvRecord[];
+  readonly #columns: readonly FileColumn[];
+  readonly #keys: readonly FileColumn[];
+  readonly #kept = new Map<TimeSource, number>();
+
+  constructor(rows: readonly CsvRecord[], { columns, keys }: TrialColumns) {
+    this.#rows = rows;
+    this.#columns = columns;
+    this.#keys = keys;
+  }
+
+  /** The different times, whatever their tables. */
+  distinctTimes(time: TimeSource): number {
+    return this.#keys.length === 0 ? this.keptRows(time) : this.#groups(partsOf(time), []).size;
+  }
+
+  /** A table keeps one row for each time. */
+  keptRows(time: TimeSource): number {
+    const kept = this.#kept.get(time) ?? this.#keptWith(time, []);
+    this.#kept.set(time, kept);
+    return kept;
+  }
+
+  /**
+   * More rows alone do not decide: devices that report at the same `time` may each have their own
+   * `updated_at`, and so may the corrections of one reading.
+   */
+  verdict(time: TimeSource, rival: TimeCandidate): Verdict {
+    const kept = this.keptRows(time);
+    const rivalKept = this.keptRows(rival.time);
+    if (rivalKept === 0 || rivalKept < kept * MIN_GAIN) return 'stays';
+    // A date without its clock is incomplete, whatever else tells the rows apart.
+    if (rival.isFiner && !rival.isDoubtful && rival.time.source === time.source) return 'yields';
+    if (this.#hasDevices(time, rival.time)) return 'stays';
+    const isClear = isClearTime(time.source.heading);
+    const hasFewVersions = kept * MAX_VERSIONS >= rivalKept;
+    const areCorrections = hasFewVersions || (isClear && kept > 1);
+    if (isRevision(rival.time.source.heading) && areCorrections) return 'stays';
+    // Files tend to begin with their timestamp.
+    const isOvertaken = !isClear && rival.time.source.index < time.source.index;
+    const mayBeCopies = !isOvertaken && !rival.isFiner && (isClear || hasFewVersions);
+    if (mayBeCopies && this.#areCopies(time, rival.time)) return 'stays';
+    return isClear || rival.isDoubtful ? 'undecided' : 'yields';
+  }
+
+  /** Whether the rows that share a time differ only in their other times, so that no reading is lost. */
+  #areCopies(time: TimeSource, rival: TimeSource): boolean {
+    const readings = this.#othersThan(time, rival).filter(
+      ({ profile }) => !profile.isDate && profile.epochUnit === undefined,
+    );
+    return this.#keptWith(time, readings) < this.keptRows(time) * MIN_GAIN;
+  }
+
+  /** Whether the rows that share a time are from different devices, which should be tags. */
+  #hasDevices(time: TimeSource, rival: TimeSource): boolean {
+    const labels = this.#othersThan(time, rival).filter((column) =>
+      this.#mayBeDevice(column, time),
+    );
+    const tellApart = (columns: readonly FileColumn[]): boolean =>
+      this.#keptWith(time, columns) >= this.#keptWith(rival, columns) * MIN_DEVICE_SHARE;
+    if (labels.some((column) => tellApart([column]))) return true;
+    // A device may have several labels, such as a site and a number.
+    const recur = labels.length > 1 && this.#groups([], labels).size * 2 <= this.#rows.length;
+    return recur && tellApart(labels);
+  }
+
+  #mayBeDevice(column: FileColumn, time: TimeSource): boolean {
+    const { heading, profile } = column;
+    if (profile.isDate || profile.timesOfDay > 0 || profile.decimalDigits > 0) return false;
+    const isText = Math.max(profile.pointNumbers, profile.commaNumbers) * 2 < profile.values;
+    const isNamed = isDeviceName(heading);
+    const isClear = isClearTime(time.source.heading);
+    if (!isText && !isNamed && !isClear) return false;
+    const devices = this.#groups([], [column]).size;
+    const recurs = devices * 2 <= this.#rows.length;
+    if (recurs && (isText || isNamed)) return true;
+    // Otherwise it may be a reading or a row's number, unless most of its values occur at one time.
+    let mostAtOnce = 0;
+    for (const rows of this.#groups(partsOf(time), []).values())
+      mostAtOnce = Math.max(mostAtOnce, rows);
+    return devices <= mostAtOnce * 2 && (isNamed || (isClear && (isText || recurs)));
+  }
+
+  #othersThan(time: TimeSource, rival: TimeSource): FileColumn[] {
+    const used = new Set([...partsOf(time), ...partsOf(rival), ...this.#keys]);
+    return this.#columns.filter((column) => !used.has(column));
+  }
+
+  /** The rows that would be kept if these columns were tags too. */
+  #keptWith(time: TimeSource, columns: readonly FileColumn[]): number {
+    return this.#groups(partsOf(time), [...this.#keys, ...columns]).size;
+  }
+
+  /** The number of rows for each combination of fields. A row that lacks a part of its time is in none. */
+  #groups(parts: readonly FileColumn[], others: readonly FileColumn[]): Map<string, number> {
+    const groups = new Map<string, number>();
+    const columns = [...parts, ...others];
+    for (const { fields } of this.#rows) {
+      if (parts.some(({ index }) => isMissing(fields[index] ?? ''))) continue;
+      let key = '';
+      for (const { index } of columns) key += `${fields[index] ?? ''}\0`;
+      groups.set(key, (groups.get(key) ?? 0) + 1);
+    }
+    return groups;
+  }
+}
