@@ -149,6 +149,22 @@ test.each([
   },
 );
 
+test('rows that repeat a time only late in a file fail the import, with advice that keeps them', async () => {
+  const iso = (second: number) => new Date(Date.UTC(2024, 2, 4, 0, 0, second)).toISOString();
+  const lines = Array.from(
+    { length: 9000 },
+    (_, i) => `${iso(i)},${i},${iso(Math.min(i, 7999))}\n`,
+  );
+  const file = save('frozen.csv', 'Stamp,CO2,Analyzer_DateTime\n', lines.join(''));
+  const { err, status } = await shell(`insert into csv.frozen file '${file}' with (create='yes')`);
+  expect(err).toContain("import into a new table: with (time='stamp')");
+  expect(err).toContain('1000 of 9000 row(s) repeat a time, but differ in stamp');
+  expect(err).not.toContain('tags=');
+  expect(status).toBe(1);
+  const kept = await shell(`insert into csv.kept file '${file}' with (create='yes', time='stamp')`);
+  expect(kept.out).toContain('9000 of 9000 row(s)');
+});
+
 test('a dry run states how times are read and writes nothing; the import states the same', async () => {
   const clocks = ['01:30', '02:00', '02:30', '02:00', '02:30', '03:00'];
   const file = save(

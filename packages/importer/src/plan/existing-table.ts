@@ -139,6 +139,14 @@ function match(used: readonly FileColumn[], slots: readonly Slot[], context: Mat
     const suffix = time?.suffix ?? halfOfDay(time?.clock ?? source, columns);
     return { ...slot, source, clock: time?.clock, clockDigits, suffix, milliseconds };
   };
+  const isDisplaced =
+    namedTime !== undefined &&
+    time !== undefined &&
+    rest.includes(namedTime) &&
+    namedTime !== time.source;
+  // By position, the two columns would each go under the other's name.
+  if (isDisplaced && named.has(time.source) && listed === undefined)
+    throw displacedTime(namedTime, time);
   if (time !== undefined && timeSlot !== undefined) {
     if (namedTime !== undefined) named.delete(namedTime);
     named.set(time.source, timeSlot);
@@ -175,8 +183,7 @@ function match(used: readonly FileColumn[], slots: readonly Slot[], context: Mat
       context,
     );
   }
-  if (namedTime !== undefined && time !== undefined && unknown.includes(namedTime))
-    throw displacedTime(namedTime, time);
+  if (isDisplaced) throw displacedTime(namedTime, time);
   checkTimeParts(unknown, (time ?? namedTime) !== undefined ? undefined : timeSlot, time);
   throw mismatch(rest, unknown, slots, file);
 }
@@ -278,7 +285,8 @@ function areRowNumbers(
   slots: readonly Slot[],
   named: ReadonlyMap<FileColumn, Slot>,
 ): boolean {
-  if (heading !== '' || profile.integers !== profile.values) return false;
+  // A footer may have text in that column.
+  if (heading !== '' || profile.integers * 2 < profile.values) return false;
   const unnamed = others.filter((column) => !named.has(column));
   const hasNamedTime = [...named.values()].some(({ role }) => role === 'time');
   if (hasNamedTime && unnamed.length === 0) return true;

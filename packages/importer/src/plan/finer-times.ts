@@ -1,43 +1,59 @@
 /** The columns that may complete a time, although their values alone do not show it. */
 import type { CsvRecord } from '../read/record-reader.ts';
+import { fieldKind } from '../values/field-kind.ts';
 import { TimePattern } from '../values/time-pattern.ts';
 import { digitClockOf } from './digit-clock.ts';
-import { partsOf, type FileColumn, type TimeSource } from './file-columns.ts';
-import { clockNaming } from './time-names.ts';
-import { halfOfDay, isHour, isMilliseconds, timesOfDay } from './time-parts.ts';
+import { fieldOf, partsOf, type FileColumn, type TimeSource } from './file-columns.ts';
+import { clockNaming, isClockName } from './time-names.ts';
+import { belongsElsewhere, halfOfDay, isHour, isMilliseconds, timesOfDay } from './time-parts.ts';
 
-/** A time with more columns. */
-export interface FinerTime {
+/** The columns of a time, and how sure their meaning is. */
+export interface PossibleTime {
   readonly time: TimeSource;
-  /** The added column may mean something else. */
+  /** A column may mean something else. It can then be suggested, but is never taken unasked. */
   readonly isDoubtful: boolean;
+  /** Only the option `time_format` can say how it is read. */
+  readonly needsPattern?: boolean;
 }
 
 /** The columns that may follow an hour. Anywhere else, `min` is a minimum. */
 const AFTER_HOUR = [/^(?:min(?:ute)?|m[imn]|分钟?)$/i, /^(?:sec(?:ond)?|ss|sekunde|秒)$/i];
+const DAY_FORMAT = 'YYYY MM DD';
 const HOUR_FORMAT = 'YYYY MM DD HH24';
 const LAST_HOUR = 24;
 const LAST_MINUTE = 59;
 const MIN_VALID_SHARE = 0.9;
 /** Further columns of times of day are no longer near the date. */
 const MAX_CLOCKS = 3;
+const EXAMINED_ROWS = 20;
 
 /** The finer forms of a time, the likeliest first. */
 export function finerTimes(
   time: TimeSource,
   columns: readonly FileColumn[],
   sample: readonly CsvRecord[],
-): FinerTime[] {
+): PossibleTime[] {
   const parts = partsOf(time);
-  const free = columns.filter((column) => !parts.includes(column));
+  const free = columns.filter(
+    (column) => !parts.includes(column) && !belongsElsewhere(column, time.source, columns),
+  );
   const finer = [
     ...withDigitClock(time, free, sample),
     ...withHour(time, free, sample),
     ...withMinute(time, free, sample),
     ...withOtherClock(time, free),
-  ];
+  ].filter((one) => isReadable(one.time, sample));
+  if (finer.length === 0) finer.push(...withUnreadClock(time, free));
   const finest = finer.find(({ isDoubtful }) => !isDoubtful)?.time ?? time;
   return [...finer, ...withMilliseconds(finest, free, sample)];
+}
+
+/** Whether the joined fields of some first row are a time. A date that is written with its midnight takes no second clock. */
+function isReadable(time: TimeSource, sample: readonly CsvRecord[]): boolean {
+  return sample.slice(0, EXAMINED_ROWS).some(({ fields }) => {
+    const field = fieldOf(time, fields) ?? '';
+    return fieldKind(time.pattern?.rewrite(field) ?? field) === 'date';
+  });
 }
 
 /** `20240304,093500`. */
@@ -45,20 +61,19 @@ function withDigitClock(
   { source, clock }: TimeSource,
   free: readonly FileColumn[],
   sample: readonly CsvRecord[],
-): FinerTime[] {
+): PossibleTime[] {
   if (!source.profile.isDay || clock !== undefined) return [];
-  const finer: FinerTime[] = [];
+  const finer: PossibleTime[] = [];
   for (const column of free) {
     const naming = clockNaming(column.heading);
     const isNeighbour = Math.abs(column.index - source.index) === 1;
-    if (naming === 'denied' || (naming === 'none' && !isNeighbour)) continue;
+    if (naming === 'denied' || (naming !== 'plain' && !isNeighbour)) continue;
     const digits = digitClockOf(column, sample);
     // Without a name, only the spelling tells such a clock from a reading.
     if (digits === undefined || (naming === 'none' && !digits.isEvident)) continue;
-    const isNamed = naming === 'plain' || (naming === 'partial' && isNeighbour);
     finer.push({
       time: { source, clock: column, clockDigits: digits.count },
-      isDoubtful: !isNamed || !digits.isEvident,
+      isDoubtful: naming === 'none' || !digits.isEvident,
     });
   }
   return finer;
@@ -69,7 +84,7 @@ function withHour(
   { source, clock }: TimeSource,
   free: readonly FileColumn[],
   sample: readonly CsvRecord[],
-): FinerTime[] {
+): PossibleTime[] {
   if (!source.profile.isDay || clock !== undefined) return [];
   const hour = free.find((column) => isHour(column) && staysWithin(column, LAST_HOUR, sample));
   if (hour === undefined) return [];
@@ -82,7 +97,7 @@ function withMinute(
   { source, others = [], pattern }: TimeSource,
   free: readonly FileColumn[],
   sample: readonly CsvRecord[],
-): FinerTime[] {
+): PossibleTime[] {
   if (pattern?.format !== HOUR_FORMAT) return [];
   const later = partsAfterHour(others.at(-1)!, free, sample);
   if (later.length === 0) return [];
@@ -92,7 +107,7 @@ function withMinute(
 }
 
 /** A column of values such as `07:45` that its name and place do not tie to the date. */
-function withOtherClock({ source }: TimeSource, free: readonly FileColumn[]): FinerTime[] {
+function withOtherClock({ source }: TimeSource, free: readonly FileColumn[]): PossibleTime[] {
   return timesOfDay(source, free)
     .filter(({ heading }) => clockNaming(heading) !== 'denied')
     .slice(0, MAX_CLOCKS)
@@ -102,12 +117,25 @@ function withOtherClock({ source }: TimeSource, free: readonly FileColumn[]): Fi
     }));
 }
 
+/** A column that follows a date and is named like its clock, but has values of no known form. */
+function withUnreadClock(time: TimeSource, free: readonly FileColumn[]): PossibleTime[] {
+  const isDay =
+    time.pattern === undefined ? time.source.profile.isDay : time.pattern.format === DAY_FORMAT;
+  if (!isDay || time.clock !== undefined) return [];
+  const parts = partsOf(time);
+  const last = Math.max(...parts.map(({ index }) => index));
+  const next = free.find(({ index }) => index === last + 1);
+  if (next === undefined || next.profile.isDate || !isClockName(next.heading)) return [];
+  const others = [...parts.slice(1), next];
+  return [{ time: { source: time.source, others }, isDoubtful: true, needsPattern: true }];
+}
+
 /** A column named `ms` may also be a duration. */
 function withMilliseconds(
   time: TimeSource,
   free: readonly FileColumn[],
   sample: readonly CsvRecord[],
-): FinerTime[] {
+): PossibleTime[] {
   const milliseconds = free.find(isMilliseconds);
   if (milliseconds === undefined || !risesWithin(time, milliseconds, sample)) return [];
   return [{ time: { ...time, milliseconds }, isDoubtful: true }];
@@ -132,8 +160,9 @@ function partsAfterHour(
 function staysWithin(column: FileColumn, last: number, sample: readonly CsvRecord[]): boolean {
   const { index, profile } = column;
   if (profile.integers < profile.pointNumbers || profile.hasNegative) return false;
-  const within = sample.filter(({ fields }) => Number(fields[index] ?? NaN) <= last);
-  return within.length >= sample.length * MIN_VALID_SHARE;
+  const numbers = sample.map(({ fields }) => Number(fields[index] ?? NaN)).filter(Number.isFinite);
+  const within = numbers.filter((number) => number <= last);
+  return within.length > 0 && within.length >= numbers.length * MIN_VALID_SHARE;
 }
 
 /** Whether a column never falls from one row to the next while the time stays the same. */

@@ -1,17 +1,14 @@
 /** The columns of a file that may be its timestamp, in the order that their contents and names suggest. */
 import type { ImportOptions } from '../options.ts';
 import type { CsvRecord } from '../read/record-reader.ts';
-import { isTimeName } from '../values/field-kind.ts';
+import { hintsAtTime, isTimeName } from '../values/field-kind.ts';
 import { partsOf, type FileColumn, type TimeSource } from './file-columns.ts';
-import { finerTimes } from './finer-times.ts';
+import { finerTimes, type PossibleTime } from './finer-times.ts';
 import { isEvent, isSecondary } from './time-names.ts';
 import { clockOf, halfOfDay, timeInNumbers } from './time-parts.ts';
 
 /** One way to time the rows. */
-export interface TimeCandidate {
-  readonly time: TimeSource;
-  /** Its values may be something else, such as a counter. It can be suggested, but is never taken unasked. */
-  readonly isDoubtful: boolean;
+export interface TimeCandidate extends PossibleTime {
   /** It adds a time of day or a fraction to an earlier candidate. */
   readonly isFiner: boolean;
 }
@@ -112,7 +109,7 @@ function namingOf({ heading, profile }: FileColumn): Naming {
 /** Whether neither the values nor the name say that a column has times. */
 function isBareNumber({ heading, profile }: FileColumn): boolean {
   if (profile.isDate || isTimeName(heading)) return false;
-  return profile.epochUnit === undefined || !isSecondary(heading);
+  return profile.epochUnit === undefined || !(isSecondary(heading) || hintsAtTime(heading));
 }
 
 function isSortedEpoch({ index, profile }: FileColumn, sample: readonly CsvRecord[]): boolean {

@@ -66,9 +66,10 @@ function checkAgainst(
   );
   if (rival === undefined) return;
   const other = timeOption(rival.time);
+  const pattern = rival.needsPattern === true ? ' and time_format' : '';
   throw new ImportError(
     `a table keeps one row per timestamp, so of the first rows, ${own} would keep ${trial.keptRows(time)} and ${other} would keep ${trial.keptRows(rival.time)}; ` +
-      `set time='${other}', or time='${own}' if the rows really repeat, or tags='<column>' if a column names their devices`,
+      `set time='${other}'${pattern}, or time='${own}' if the rows really repeat, or tags='<column>' if a column names their devices`,
   );
 }
 
@@ -78,6 +79,8 @@ function hasBetterName(rival: TimeCandidate, time: TimeSource, trial: TimeTrial)
   const chosen = time.source;
   if (rival.isDoubtful || other === chosen) return false;
   if (!other.profile.isDate && !isTimeName(other.heading)) return false;
+  // With tags, fewer different times may keep more rows.
+  if (trial.keptRows(rival.time) < trial.keptRows(time)) return false;
   const otherTimes = trial.distinctTimes(rival.time);
   const chosenTimes = trial.distinctTimes(time);
   const otherCertainty = certaintyOf(other.heading);

@@ -1,4 +1,5 @@
 /** What the name of a column says about the times in it. */
+import { sqlName, withoutUnit } from '../read/names.ts';
 import { spaced } from '../time/header-hints.ts';
 import { isTimeName } from '../values/field-kind.ts';
 
@@ -12,6 +13,8 @@ const SECONDARY =
   /\b(?:updat|modif|creat|insert|receiv|upload|export|import|ingest|sync|install|calibrat|expir|(?:end|until)\b)|更新|修改|创建|入库|上传|结束/i;
 /** When a row was last corrected. */
 const REVISION = /\b(?:updat|modif|revis|correct|chang|edit)|更新|修改/i;
+/** What many rows belong to. */
+const GROUP = /\b(?:batch|session|run|job|shift|file|query|report)\b/i;
 const SAMPLE = /\b(?:sample|measure(?:ment)?|observation|obs|reading|event)\b/i;
 const DEVICE =
   /\b(?:device|dev|sensor|station|meter|host|node|site|machine|asset|vehicle|channel|serial|ticker|symbol|name|tag|gerät)s?(?:id)?\b|\w id\b|设备|站点|测点/i;
@@ -60,7 +63,13 @@ export function isEvent(heading: string): boolean {
 export function isClearTime(heading: string): boolean {
   const words = spaced(heading);
   if (PLAIN.test(words)) return true;
-  return !SECONDARY.test(words) && (isEvent(heading) || SAMPLE.test(words));
+  if (SECONDARY.test(words) || GROUP.test(words)) return false;
+  return isEvent(heading) || SAMPLE.test(words);
+}
+
+/** Whether a name says only "date". */
+export function isPlainDate(heading: string): boolean {
+  return /^\W*(?:date|datum|fecha|日期)\W*$/i.test(heading);
 }
 
 /** Whether a name such as `updated_at` denotes the time of a correction. */
@@ -68,9 +77,14 @@ export function isRevision(heading: string): boolean {
   return REVISION.test(spaced(heading));
 }
 
-/** Whether a name such as `sensor` or `pump_id` denotes the source of a row. A bare `id` may number the rows. */
+/** Whether a name such as `sensor` or `pump_id` denotes the source of a row. */
 export function isDeviceName(heading: string): boolean {
   return DEVICE.test(spaced(heading));
+}
+
+/** Whether a name such as `id` denotes the number of something, which may be a device or a row. */
+export function isNumberName(heading: string): boolean {
+  return /\b(?:id|n[or]|num(?:ber)?|code|unit|address)\b|编号/i.test(spaced(heading));
 }
 
 /** Whether a name denotes a time of day: `clock` does plainly, `local clock` in part, and `run time` denies it. */
@@ -80,4 +94,9 @@ export function clockNaming(heading: string): 'plain' | 'partial' | 'none' | 'de
   const word = CLOCK.exec(words)?.[0];
   if (word === undefined) return 'none';
   return word === words ? 'plain' : 'partial';
+}
+
+/** Whether a name has no other word than one for a time of day, as in `<TIME>` or `Time (UTC)`. */
+export function isClockName(heading: string): boolean {
+  return clockNaming(sqlName(withoutUnit(heading)).replaceAll('_', ' ').trim()) === 'plain';
 }

@@ -5,7 +5,13 @@ import { parseDate } from '../values/dates.ts';
 import { TimePattern } from '../values/time-pattern.ts';
 import { digitClockOf } from './digit-clock.ts';
 import { fieldOf, partsOf, type FileColumn, type TimeSource } from './file-columns.ts';
-import { MILLISECONDS_NAME, PART_NAMES, clockNaming } from './time-names.ts';
+import {
+  MILLISECONDS_NAME,
+  PART_NAMES,
+  clockNaming,
+  isClockName,
+  isPlainDate,
+} from './time-names.ts';
 
 /** A date, a time of day, and AM or PM or an offset. */
 const MAX_JOINED = 3;
@@ -109,6 +115,7 @@ export function clockOf(date: FileColumn, columns: readonly FileColumn[]): FileC
   // If dates repeat, something else must tell the rows apart.
   const needsClock = date.profile.hasEqualNeighbours;
   return timesOfDay(date, columns).find((column) => {
+    if (belongsElsewhere(column, date, columns)) return false;
     const isNeighbour = distance(column, date) === 1;
     switch (clockNaming(column.heading)) {
       case 'plain':
@@ -123,13 +130,24 @@ export function clockOf(date: FileColumn, columns: readonly FileColumn[]): FileC
   });
 }
 
+/** Whether a clock directly follows another column named `Date`, and so is the time of day of that one. */
+export function belongsElsewhere(
+  clock: FileColumn,
+  date: FileColumn,
+  columns: readonly FileColumn[],
+): boolean {
+  const before = columns.find(({ index }) => index === clock.index - 1);
+  if (before === undefined || before === date) return false;
+  return before.profile.isDay && isPlainDate(before.heading);
+}
+
 /** Points out a column that may be the time of day of a date for which `clockOf` finds none. */
 export function unusedClockNotes(date: FileColumn, columns: readonly FileColumn[]): string[] {
   if (!date.profile.isDay) return [];
   const [byValues] = timesOfDay(date, columns);
   const byName = columns.find(
     ({ index, heading, profile }) =>
-      index === date.index + 1 && !profile.isDate && clockNaming(heading) === 'plain',
+      index === date.index + 1 && !profile.isDate && isClockName(heading),
   );
   const clock = byValues ?? byName;
   if (clock === undefined) return [];

@@ -1,8 +1,7 @@
 import type { CsvRecord } from '../read/record-reader.ts';
-import { isMissing } from '../values/numbers.ts';
 import { partsOf, type FileColumn, type TimeSource } from './file-columns.ts';
 import type { TimeCandidate } from './time-candidates.ts';
-import { isClearTime, isDeviceName, isRevision } from './time-names.ts';
+import { isClearTime, isDeviceName, isNumberName, isRevision } from './time-names.ts';
 
 /** What the rows say about a time and its rival: the time stays, the rival takes its place, or the user must choose. */
 export type Verdict = 'stays' | 'yields' | 'undecided';
@@ -17,6 +16,8 @@ export interface TrialColumns {
 
 /** A few repeated times, as when clocks go back, are no reason to take another column. */
 export const MIN_GAIN = 1.1;
+/** A rival that also loses rows must keep this many times as many. */
+const MIN_PARTIAL_GAIN = 1.5;
 /** With devices, nearly every row has its own device and time. */
 const MIN_DEVICE_SHARE = 0.98;
 /** Rows are sent again or corrected about this often at most. Under a time that keeps fewer, they are different readings. */
@@ -57,6 +58,9 @@ export class TimeTrial {
     if (rivalKept === 0 || rivalKept < kept * MIN_GAIN) return 'stays';
     // A date without its clock is incomplete, whatever else tells the rows apart.
     if (rival.isFiner && !rival.isDoubtful && rival.time.source === time.source) return 'yields';
+    // The rows repeat under either time, so neither is their own.
+    const repeatsToo = rivalKept * MIN_GAIN < this.#timedRows(rival.time);
+    if (repeatsToo && rivalKept < kept * MIN_PARTIAL_GAIN) return 'stays';
     if (this.#hasDevices(time, rival.time)) return 'stays';
     const isClear = isClearTime(time.source.heading);
     const hasFewVersions = kept * MAX_VERSIONS >= rivalKept;
@@ -66,7 +70,9 @@ export class TimeTrial {
     const isOvertaken = !isClear && rival.time.source.index < time.source.index;
     const mayBeCopies = !isOvertaken && !rival.isFiner && (isClear || hasFewVersions);
     if (mayBeCopies && this.#areCopies(time, rival.time)) return 'stays';
-    return isClear || rival.isDoubtful ? 'undecided' : 'yields';
+    if (!isClear && !rival.isDoubtful) return 'yields';
+    // A single repeat may be chance, and is no reason to stop.
+    return rivalKept > kept + 1 ? 'undecided' : 'stays';
   }
 
   /** Whether the rows that share a time differ only in their other times, so that no reading is lost. */
@@ -96,15 +102,21 @@ export class TimeTrial {
     const isText = Math.max(profile.pointNumbers, profile.commaNumbers) * 2 < profile.values;
     const isNamed = isDeviceName(heading);
     const isClear = isClearTime(time.source.heading);
-    if (!isText && !isNamed && !isClear) return false;
+    const isLabel = isText || isNamed || isNumberName(heading);
+    if (!isLabel && !isClear) return false;
     const devices = this.#groups([], [column]).size;
     const recurs = devices * 2 <= this.#rows.length;
-    if (recurs && (isText || isNamed)) return true;
+    if (recurs && isLabel) return true;
     // Otherwise it may be a reading or a row's number, unless most of its values occur at one time.
     let mostAtOnce = 0;
     for (const rows of this.#groups(partsOf(time), []).values())
       mostAtOnce = Math.max(mostAtOnce, rows);
     return devices <= mostAtOnce * 2 && (isNamed || (isClear && (isText || recurs)));
+  }
+
+  #timedRows(time: TimeSource): number {
+    const parts = partsOf(time);
+    return this.#rows.filter(({ fields }) => hasTime(fields, parts)).length;
   }
 
   #othersThan(time: TimeSource, rival: TimeSource): FileColumn[] {
@@ -122,11 +134,19 @@ export class TimeTrial {
     const groups = new Map<string, number>();
     const columns = [...parts, ...others];
     for (const { fields } of this.#rows) {
-      if (parts.some(({ index }) => isMissing(fields[index] ?? ''))) continue;
+      if (!hasTime(fields, parts)) continue;
       let key = '';
       for (const { index } of columns) key += `${fields[index] ?? ''}\0`;
       groups.set(key, (groups.get(key) ?? 0) + 1);
     }
     return groups;
   }
+}
+
+/** Whether a row has each part of a time. A footer has words in its place. */
+function hasTime(fields: CsvRecord['fields'], parts: readonly FileColumn[]): boolean {
+  return parts.every(({ index }, at) => {
+    const field = fields[index] ?? '';
+    return at === 0 ? /\d|^now/i.test(field) : field !== '';
+  });
 }

@@ -1,6 +1,6 @@
 /** The lines that may be a header, and what each shows by itself. */
 import { mentionsZone } from '../time/header-hints.ts';
-import { fieldKind, isTimeName } from '../values/field-kind.ts';
+import { fieldKind, hintsAtTime, isTimeName } from '../values/field-kind.ts';
 import { filledWidth, isComment, isValue, startsWithDigit } from './lines.ts';
 import { withoutUnit } from './names.ts';
 import type { CsvRecord } from './record-reader.ts';
@@ -8,6 +8,9 @@ import type { RowShape } from './row-shape.ts';
 
 /** The words of a heading of times, apart from those that mean time or date. */
 const TIME_QUALIFIER = /^(?:and|und|&|\/|stamp|local|utc)$/i;
+/** Headings of row numbers. */
+const COUNTER_NAME =
+  /^(?:#|n|n[or]\.?|num(?:ber)?|id|idx|index|row|line|rec(?:ord)?|seq|scan|序号)$/i;
 const TIME_OF_DAY = /^\d\d?:\d\d/;
 /** What a line of units has over the times. */
 const TIME_UNIT = /^[([]?(?:units?|einheit|单位|utc|[mun]?s|sec|-|yyyy.*|dd.mm.*|hh:mm.*)?[)\]]?$/i;
@@ -28,12 +31,16 @@ export interface HeaderCandidate {
   readonly record: CsvRecord;
   /** The line has no field for the first column, as when R writes row numbers. */
   readonly isShifted: boolean;
-  /** The different words over the columns that the rows fill, apart from the times. */
+  /** The different words over the columns that the rows fill, apart from times and row numbers. */
   readonly names: number;
-  /** Those of its headings that the table has, again apart from the times. */
+  /** Those of its headings that the table has, apart from its timestamp. */
   readonly tableNames: number;
   /** The heading over the times means time, or is the name of the table's timestamp. */
   readonly namesTime: boolean;
+  /** It is one such as `Stamp` or `created_at`. */
+  readonly hintsAtTime: boolean;
+  /** It ends a column before the rows do, and the row numbers have a heading that is not meant for them. */
+  readonly isDisplaced: boolean;
   /** It has a date, a time, or a label such as `Site:` or `Time zone`. */
   readonly isLikeTitle: boolean;
   readonly isLikeUnits: boolean;
@@ -56,16 +63,19 @@ export function candidateOf(record: CsvRecord, clues: HeaderClues): HeaderCandid
   const { shape, filled, tableColumnOf } = clues;
   const { fields } = record;
   const overTimes = fields[shape.timeColumn] ?? '';
+  const firstNamed = shape.hasRowNumbers ? 1 : 0;
   const words = fields.filter(
     (field, column): field is string =>
-      column !== shape.timeColumn && column < filled && fieldKind(field) === 'text',
+      column !== shape.timeColumn &&
+      column >= firstNamed &&
+      column < filled &&
+      fieldKind(field) === 'text',
   );
   const tableColumns = fields
-    .filter((_, column) => column !== shape.timeColumn)
     .map(tableColumnOf)
     .filter((column) => column !== undefined && column !== 0);
   const names = new Set(words).size;
-  const units = words.filter((word) => UNIT.test(word)).length;
+  const units = words.filter((word) => UNIT.test(word) || TIME_UNIT.test(word)).length;
   const isZone = names === 1 && mentionsZone(fields[0] ?? '');
   return {
     record,
@@ -73,6 +83,9 @@ export function candidateOf(record: CsvRecord, clues: HeaderClues): HeaderCandid
     names,
     tableNames: new Set(tableColumns).size,
     namesTime: isTimeName(overTimes) || tableColumnOf(overTimes) === 0,
+    hintsAtTime: hintsAtTime(overTimes),
+    isDisplaced:
+      shape.hasRowNumbers && filledWidth(record) < filled && !COUNTER_NAME.test(fields[0] ?? '#'),
     isLikeTitle: isZone || fields.some(isTime) || (fields[0]?.endsWith(':') ?? false),
     isLikeUnits: TIME_UNIT.test(overTimes) && units * 2 > words.length,
   };
@@ -86,7 +99,20 @@ export function knownNames({ tableNames, namesTime }: HeaderCandidate): number {
 /** Whether a line would be taken for a header wherever it stood. */
 export function isEvidentHeader(candidate: HeaderCandidate, { shape }: HeaderClues): boolean {
   if (knownNames(candidate) > 0) return true;
-  return candidate.names > 0 && !candidate.isLikeTitle && hasTimeHeading(candidate, shape);
+  if (candidate.names === 0 || candidate.isLikeTitle) return false;
+  return candidate.hintsAtTime || hasTimeHeading(candidate, shape);
+}
+
+/** Whether a line has a different word for each column. */
+export function isListOfNames({ record }: HeaderCandidate, { filled }: HeaderClues): boolean {
+  const words = record.fields.filter((field) => fieldKind(field) === 'text');
+  return new Set(words).size === filled;
+}
+
+/** Whether a line is rather a damaged row than a header: it has a value, and no heading of times. */
+export function isLikeRow(candidate: HeaderCandidate): boolean {
+  const { record, namesTime, hintsAtTime: hints } = candidate;
+  return !namesTime && !hints && knownNames(candidate) === 0 && record.fields.some(isValue);
 }
 
 /** Whether the times are under `Date and time (UTC)`, but not under `Export date` or `Date:`. */
@@ -103,8 +129,12 @@ export function isTerse({ record }: HeaderCandidate, { timeColumn }: RowShape): 
   return isListOfWords(record) || (overTimes.length <= 2 && isTimeName(overTimes.at(-1) ?? ''));
 }
 
-/** Whether the heading over the times is that of another column of the table. */
-export function misplacesColumn({ record }: HeaderCandidate, clues: HeaderClues): boolean {
+/** Whether the heading over the times is the line's only name of the table, and that of another column. */
+export function misplacesColumn(
+  { record, tableNames }: HeaderCandidate,
+  clues: HeaderClues,
+): boolean {
+  if (tableNames > 1) return false;
   const { timeColumn } = clues.shape;
   const heading = record.fields[timeColumn] ?? '';
   const column = clues.tableColumnOf(heading) ?? 0;
@@ -133,7 +163,8 @@ function datedCandidate(record: CsvRecord, clues: HeaderClues): HeaderCandidate 
   const fields = record.fields.with(shape.timeColumn, null);
   const candidate = candidateOf({ ...record, fields }, clues);
   // A row may have words too, as in `2024-09-14 08:00,off,off`.
-  if (candidate.names < filled - 1) return undefined;
+  if (new Set(fields.slice(0, filled)).size < filled || candidate.isLikeTitle) return undefined;
+  if (fields.some(isValue)) return undefined;
   return knownNames(candidate) > 0 || !shape.hasTypicalTime(record) ? candidate : undefined;
 }
 
@@ -143,23 +174,21 @@ function shiftedCandidate(record: CsvRecord, clues: HeaderClues): HeaderCandidat
   const headings = record.fields.slice(0, filledWidth(record));
   if (headings.length !== filled - 1 || isComment(record)) return undefined;
   if (!headings.every((heading) => fieldKind(heading) === 'text')) return undefined;
-  // The line lacks its last name instead.
-  if (
-    isTimeName(headings[shape.timeColumn] ?? '') &&
-    !isTimeName(headings[shape.timeColumn - 1] ?? '')
-  )
-    return undefined;
+  if (lacksLastName(headings, shape)) return undefined;
   const candidate = { ...candidateOf(shiftedRecord(record), clues), isShifted: true };
-  if (candidate.namesTime || knownNames(candidate) === filled - 1) return candidate;
+  if (hasTimeHeading(candidate, shape) || knownNames(candidate) === filled - 1) return candidate;
   // Without a telling name, the line could as well be a title.
-  if (!hasRowNumbers(shape)) return undefined;
-  return knownNames(candidate) > 0 || isListOfWords(record) ? candidate : undefined;
+  if (!shape.hasRowNumbers) return undefined;
+  const isTimeNamed = candidate.namesTime || candidate.hintsAtTime;
+  return isTimeNamed || knownNames(candidate) > 0 || isListOfWords(record) ? candidate : undefined;
 }
 
-function hasRowNumbers({ models, timeColumn }: RowShape): boolean {
-  const numbers = models.map(({ fields }) => fields[0] ?? '');
-  const areIntegers = numbers.every((number) => /^\d+$/.test(number));
-  return timeColumn > 0 && areIntegers && new Set(numbers).size === numbers.length;
+/** Whether the heading of the times is in its place, and a shift would put it over other values. */
+function lacksLastName(headings: readonly (string | null)[], shape: RowShape): boolean {
+  const { timeColumn } = shape;
+  const before = headings[timeColumn - 1] ?? '';
+  if (isTimeName(before) || hintsAtTime(before) || shape.hasTimesIn(timeColumn + 1)) return false;
+  return isTimeName(headings[timeColumn] ?? '');
 }
 
 function wordsOf(heading: string): string[] {

@@ -5,13 +5,15 @@ import {
   candidatesOf,
   hasTimeHeading,
   isEvidentHeader,
+  isLikeRow,
+  isListOfNames,
   isTerse,
   misplacesColumn,
   type HeaderCandidate,
   type HeaderClues,
 } from './header-candidates.ts';
 import { HeaderColumns } from './header-columns.ts';
-import { filledWidth, isComment, isValue, startsWithDigit } from './lines.ts';
+import { filledWidth, isComment, isValue, startsWithDigit, titleOf } from './lines.ts';
 import { indexOfName } from './names.ts';
 import type { CsvRecord } from './record-reader.ts';
 import type { RowShape } from './row-shape.ts';
@@ -97,15 +99,18 @@ export class HeaderTrials {
     const plausible = this.#lines.flatMap(({ candidates }, at) =>
       candidates.map((candidate) => ({ candidate, at })),
     );
+    const firstDated = this.#lines.findIndex(({ kind }) => kind === 'dated' || kind === 'row');
     const trials: Trial[] = [];
     for (const { candidate, at } of atBothEnds(plausible)) {
+      // It takes a list of names to make titles of the dated lines above it.
+      if (firstDated >= 0 && at > firstDated && isLikeRow(candidate)) continue;
       const fit = this.#fitOf(candidate, at, header === true);
       if (fit !== undefined) trials.push(this.#try(candidate, at, fit));
     }
+    // A header above all rows keeps as many as no header does, and explains its own line.
+    if (trials.some(({ skippedRow }) => skippedRow === undefined)) return trials;
     // The promised header may consist of numbers or dates.
-    const isNoneAboveRows = trials.every(({ skippedRow }) => skippedRow !== undefined);
-    if (header === true && isNoneAboveRows && this.#lines[0]?.kind !== 'other')
-      return this.#ofFirstLine();
+    if (header === true && this.#lines[0]?.kind !== 'other') return this.#ofFirstLine();
     return [...trials, this.#try(undefined, -1, 'exact')];
   }
 
@@ -188,8 +193,13 @@ export class HeaderTrials {
   ): Pick<Trial, 'rows' | 'refusedLines' | 'refusedHeader'> {
     const { keyColumn } = this.clues.shape;
     const width = header?.record.fields.length ?? 0;
-    const preamble = this.#records.slice(0, start);
+    const preamble = this.#records
+      .slice(0, start)
+      .filter(({ line }) => line !== header?.record.line);
     const columns = header && new HeaderColumns(header.record, { width, keyColumn, preamble });
+    const isRival = (later: HeaderCandidate): boolean =>
+      isEvidentHeader(later, this.clues) ||
+      (header === undefined && isListOfNames(later, this.clues));
     let rows = 0;
     let refusedLines = 0;
     let refusedHeader: HeaderCandidate | undefined;
@@ -197,13 +207,16 @@ export class HeaderTrials {
     for (const { record, kind, candidates } of this.#lines.slice(start)) {
       if (kind === 'row') {
         if (isOwnTable) rows++;
+      } else if (isRepeated(record, header)) {
+        isOwnTable = true;
       } else if (columns?.isHeader(record) === true) {
-        // A later header without the key column is that of another table.
-        isOwnTable = header!.isShifted || columns.columnsOf(record).includes(keyColumn);
+        // A later header without the key column is that of another table, and a title has no later parts.
+        const hasKey = header!.isShifted || columns.columnsOf(record).includes(keyColumn);
+        isOwnTable = hasKey && !header!.isLikeTitle;
         if (!isOwnTable) refusedHeader ??= candidates[0];
       } else if (!isComment(record) && (kind !== 'dated' || candidates.length > 0)) {
         refusedLines++;
-        refusedHeader ??= candidates.find((one) => isEvidentHeader(one, this.clues));
+        refusedHeader ??= candidates.find(isRival);
       }
     }
     if (isOwnTable) rows += this.#records.length - this.#lines.length;
@@ -247,6 +260,10 @@ function promoteLongRuns(lines: readonly Line[]): void {
   }
   for (const run of runs)
     if (run.length > MAX_DATED_TITLES) for (const line of run) line.kind = 'row';
+}
+
+function isRepeated(record: CsvRecord, header: HeaderCandidate | undefined): boolean {
+  return header !== undefined && titleOf(record) === titleOf(header.record);
 }
 
 function atBothEnds<Item>(items: readonly Item[]): readonly Item[] {

@@ -36,8 +36,10 @@ const EVIDENCE: readonly Criterion[] = [
   ({ fit }) => fit !== 'terse',
   ofHeader(({ names }) => names),
   ofHeader(({ isLikeTitle }) => !isLikeTitle),
+  ofHeader(({ isDisplaced }) => !isDisplaced),
   ofHeader(({ namesTime }) => namesTime),
   ofHeader(({ tableNames }) => tableNames),
+  ofHeader(({ hintsAtTime }) => hintsAtTime),
   ({ refusedLines }) => -refusedLines,
 ];
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { load, type Setup } from '../testing/fake-import.ts';
+import { importCsv } from '../load/import-csv.ts';
+import { load, setUp, type Setup } from '../testing/fake-import.ts';
 import { row, workbookOf } from '../testing/workbooks.ts';
 
 /** The files have `temp` before `hum`. */
@@ -123,4 +124,82 @@ test('a value after the sample is not lost silently if the table lacks its colum
     written: 3000,
     refusedRows: [{ line: 3002, reason: expect.stringContaining("ignore='remark'") }],
   });
+});
+
+describe.each([
+  ['CSV', async (text: string) => csv(text)],
+  ['a workbook', workbook],
+])('the header of %s is chosen by its rows', (_, fileOf) => {
+  test.each([
+    '2024-09-14|time,temp,hum',
+    '2024-09-14,Hall 2,|time,temp,hum',
+    '2024-09-13,2024-09-14,|Stamp,temp,hum',
+    '2024-09-14 08:00,52.5,13.4|time,temp,hum',
+    '4711,,|Station,Lat,Lon|Roof,52,13|when,temp,hum',
+    'Date,Operator,Site|2024-09-14,Ann,Roof|time,temp,hum',
+    `${'From,2024-09-13|'.repeat(6)}time,temp,hum`,
+    'time,temp,hum|UTC,°C,%',
+    '2024-09-14 08:00,temp,hum',
+  ])('%s', async (head) => {
+    const file = await fileOf(`${head}|${ROWS}`);
+    await expectWritten(file, { schema: SWAPPED });
+    const { statements, refused } = await load(file, { schema: null });
+    expect(statements[1]).toContain(WRITTEN.slice('(ts'.length));
+    expect(refused).toBe(0);
+  });
+
+  test.each([
+    ['@9,20,50|time,temp,hum', "set skip=1 to begin at line 2, or header='no'", '1'],
+    ['@9,20,50|x,temp,hum', 'line 1 above it looks like a row', '1'],
+    ['day,a,b|@9,20,50|time,temp,hum', "or skip=0 and header='yes' to read line 2", '2'],
+    ['time,hum,temp|time,temp,hum', 'lines 1 and 2 both look like the header', '1'],
+  ])('%s is ambiguous until an option decides', async (head, message, skip) => {
+    const file = await fileOf(`${head}|${ROWS}`);
+    for (const schema of [null, SWAPPED]) {
+      const { job, statements } = setUp(file, { schema });
+      await expect(importCsv(job)).rejects.toThrow(message);
+      expect(statements).toEqual([]);
+    }
+    await expectWritten(file, { schema: SWAPPED, options: { skip } });
+  });
+
+  test.each([
+    ['time,temp,hum|1,@1,21,60|2,@2,22,61', {}],
+    ['Stamp,temp,hum|7,@1,21,60|3,@2,22,61', {}],
+    ['temp,hum,when|1,21,60,@1|2,22,61,@2', {}],
+    ['time,temp,hum|1,@1,21,60|time,temp,hum|2,@2,22,61', {}],
+    [',time,temp,hum|0,@1,21,60|1,@2,22,61', {}],
+    ['x|time,temp,hum|1,@1,21,60|2,@2,22,61', { skip: '1', header: 'yes' }],
+  ])('row numbers need no name: %s', async (text, options) => {
+    const file = await fileOf(text);
+    await expectWritten(file, { schema: SWAPPED, options });
+    const { statements } = await load(file, { schema: null, options });
+    expect(statements[1]).toContain(`,c0,temp,hum) values (${day(1)},`);
+  });
+});
+
+test('a header that lacks its last name is not shifted', async () => {
+  const { statements } = await load(csv('id,time,|1,@1,21|2,@2,22'), { schema: null });
+  expect(statements[0]).toContain('(time timestamp, id bigint, c2 bigint)');
+});
+
+test.each(['sensor,was,off', 'never,20,59'])(
+  'the line %s is refused, and hides no row',
+  async (line) => {
+    const result = await load(csv(`when,temp,hum|@1,21,60|${line}|@2,22,61`), { schema: SWAPPED });
+    expect(result.statements[0]).toContain(WRITTEN);
+    expect(result.refusedRows).toMatchObject([{ line: 3 }]);
+  },
+);
+
+test("a later line with the table's names stops an import by position, unless they agree", async () => {
+  const fileWith = (rows: number): string => {
+    const early = Array.from({ length: rows }, (_, i) => `${day(1) + i},1,2${' '.repeat(100)}|`);
+    return csv(`${early.join('')}time,temp,hum|${day(2)},21,60`);
+  };
+  await expect(load(fileWith(10), { schema: SWAPPED })).rejects.toThrow('line 11 is not taken');
+  const late = await load(fileWith(3000), { schema: SWAPPED });
+  expect(String(late.stopped?.error)).toContain('line 3001 is not taken as the header');
+  expect(late.rows).not.toContain('21,60');
+  expect(await load(fileWith(3000), { schema: IN_ORDER })).toMatchObject({ written: 3001 });
 });

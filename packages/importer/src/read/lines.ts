@@ -28,6 +28,12 @@ export function filledWidth({ fields }: CsvRecord): number {
   return fields.findLastIndex((field) => field !== null) + 1;
 }
 
+/** Whether a line has only a word and a value, as in `From,2024-01-31`. */
+export function isKeyValue(record: CsvRecord): boolean {
+  const [key = null, value = null] = record.fields;
+  return filledWidth(record) === 2 && fieldKind(key) === 'text' && isValue(value);
+}
+
 /** Whether a field begins like a number or a time. The unit `1/s` does not. */
 export function startsWithDigit(field: string | null): boolean {
   return field !== null && /^[+-]?\d/.test(field) && !/^1\/[a-z]/i.test(field);

@@ -1,7 +1,8 @@
+import { COMPACT_DATE } from '../values/dates.ts';
 import { fieldKind, isTimeKind, type FieldKind } from '../values/field-kind.ts';
 import { isMissing } from '../values/numbers.ts';
 import { usualWidth } from './dialect.ts';
-import { filledWidth, isValue, startsWithDigit } from './lines.ts';
+import { filledWidth, isKeyValue, isValue, startsWithDigit } from './lines.ts';
 import type { CsvRecord } from './record-reader.ts';
 
 /** The records among which the key column is sought. */
@@ -10,6 +11,7 @@ const COUNTED_RECORDS = 1000;
 const MODEL_ROWS = 20;
 /** A date, though perhaps not a valid one. */
 const LIKE_DATE = /^\d+[-./]\w+[-./]\d/;
+const YEAR = /^(?:19|20)\d\d$/;
 
 /** What most rows have in a column. */
 type Content = Exclude<FieldKind, 'epoch'>;
@@ -24,18 +26,19 @@ export class RowShape {
   readonly timeColumn: number;
   /** Rows from the middle of the sample, which is far from both titles and footers. */
   readonly models: readonly CsvRecord[];
+  /** The first column has a different integer in each row, and is not the time. */
+  readonly hasRowNumbers: boolean;
   /** Undefined if the times are in a form that only an option makes readable. */
   readonly #timeKind: FieldKind | undefined;
-  readonly #timeSpellings: ReadonlySet<string>;
+  readonly #timeSpellings: ReadonlySet<string> | undefined;
   readonly #contents: readonly Content[];
   readonly #hasDigits: readonly boolean[];
 
   /** `expectedWidth`: the number of the table's columns, if it exists. */
   constructor(records: readonly CsvRecord[], expectedWidth?: number) {
     this.fields = usualWidth(records, expectedWidth).width;
-    const counted = records
-      .filter((record) => this.hasUsualWidth(record))
-      .slice(0, COUNTED_RECORDS);
+    const usual = records.filter((record) => this.hasUsualWidth(record));
+    const counted = withoutKeyValues(usual.slice(0, COUNTED_RECORDS));
     this.keyColumn = findKeyColumn(counted, this.fields);
     const keyed = counted.filter((record) => this.isKeyed(record));
     this.models = keyed.slice(Math.floor(keyed.length / 2)).slice(0, MODEL_ROWS);
@@ -45,14 +48,24 @@ export class RowShape {
     this.#contents = columns.map(commonContent);
     this.#hasDigits = columns.map((fields) => fields.some(startsWithDigit));
     const time = this.#findTimes(columns);
-    this.timeColumn = time?.column ?? this.keyColumn;
+    const timeColumn = time?.column ?? findDatesInDigits(columns);
+    this.timeColumn = timeColumn ?? this.keyColumn;
+    this.hasRowNumbers = this.timeColumn > 0 && areDistinctIntegers(columns[0]!);
     this.#timeKind = time?.kind;
-    this.#timeSpellings = new Set(columns[this.timeColumn]?.map(spellingOf));
+    this.#timeSpellings =
+      timeColumn === undefined ? undefined : new Set(columns[timeColumn]!.map(spellingOf));
   }
 
   /** Whether the rows have times that need no option to be recognized. */
   get hasTimes(): boolean {
     return this.#timeKind !== undefined;
+  }
+
+  hasTimesIn(column: number): boolean {
+    return this.models.some(({ fields }) => {
+      const field = fields[column] ?? null;
+      return isTimeKind(fieldKind(field)) || COMPACT_DATE.test(field ?? '');
+    });
   }
 
   hasUsualWidth({ fields, isBroken }: CsvRecord): boolean {
@@ -67,8 +80,7 @@ export class RowShape {
   /** Whether a line cannot be told from the rows: it spells its time alike, and agrees in most other columns. */
   isTypical(record: CsvRecord): boolean {
     const { fields } = record;
-    if (!this.isKeyed(record)) return false;
-    if (this.hasTimes && !this.hasTypicalTime(record)) return false;
+    if (!this.isKeyed(record) || !this.hasTypicalTime(record)) return false;
     let compared = 0;
     let agreeing = 0;
     for (const [column, content] of this.#contents.entries()) {
@@ -79,8 +91,9 @@ export class RowShape {
     return compared === 0 || agreeing * 2 > compared;
   }
 
+  /** True for any line if the column of times is unknown. */
   hasTypicalTime({ fields }: CsvRecord): boolean {
-    return this.#timeSpellings.has(spellingOf(fields[this.timeColumn] ?? null));
+    return this.#timeSpellings?.has(spellingOf(fields[this.timeColumn] ?? null)) ?? true;
   }
 
   /**
@@ -134,6 +147,15 @@ export class RowShape {
   }
 }
 
+/** Leaves out lines such as `From,2024-01-31,,`, unless the rows themselves are like that. */
+function withoutKeyValues(records: readonly CsvRecord[]): readonly CsvRecord[] {
+  const others = records.filter((record) => !isKeyValue(record));
+  const hasFullerRow = others.some(
+    (record) => filledWidth(record) > 2 && record.fields.some(isValue),
+  );
+  return hasFullerRow ? others : records;
+}
+
 function contentOf(field: string | null): Content {
   if (field === null || isMissing(field)) return 'empty';
   const kind = fieldKind(field);
@@ -148,10 +170,26 @@ function commonContent(fields: readonly (string | null)[]): Content {
   return (['number', 'date', 'text'] as const).find(isCommon) ?? 'empty';
 }
 
+/** The first column of dates such as 20240131, or of years. */
+function findDatesInDigits(columns: readonly (readonly (string | null)[])[]): number | undefined {
+  const column = columns.findIndex((fields) => fields.length > 0 && fields.every(isDateInDigits));
+  return column < 0 ? undefined : column;
+}
+
+function isDateInDigits(field: string | null): boolean {
+  return field !== null && (COMPACT_DATE.test(field) || YEAR.test(field));
+}
+
+function areDistinctIntegers(fields: readonly (string | null)[]): boolean {
+  return (
+    fields.every((field) => /^\d+$/.test(field ?? '')) && new Set(fields).size === fields.length
+  );
+}
+
 /** `2024-01-31 08:00` has the spelling `date 9-9-9 9:9`. */
 function spellingOf(field: string | null): string {
   const form = (field ?? '').replaceAll(/\d+/g, '9').replaceAll(/\p{L}+/gu, 'a');
-  return `${fieldKind(field)} ${form}`;
+  return `${isDateInDigits(field) ? 'date' : fieldKind(field)} ${form}`;
 }
 
 /** The first column if no other has more numbers and times, else the one with the most times, else with the most numbers. */

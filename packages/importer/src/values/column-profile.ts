@@ -38,6 +38,7 @@ const EPOCH_UNITS: ReadonlyMap<number, TimeUnit> = new Map([
 ]);
 const MAX_INT64 = 2n ** 63n - 1n;
 const SAFE_DIGITS = 15;
+const COMPACT_DAY_DIGITS = 8;
 const PROVEN_TEXT = 1000;
 const ONE_PM_MS = 13 * 3_600_000;
 const IP_ADDRESS = /^\d+(?:\.\d+){3}$/;
@@ -96,6 +97,8 @@ export class ColumnProfile {
   readonly #unitCounts = new Map<TimeUnit, number>();
   readonly #distinct = new DistinctShare();
   #previous = '';
+  /** Some number such as 202401310800 has a time of day. */
+  #hasCompactClock = false;
   /** Some time is after 12:59, or has AM, PM or an offset. */
   #hasCompleteClock = false;
   readonly #isDecimal: boolean;
@@ -165,7 +168,7 @@ export class ColumnProfile {
 
   /** Whether the values are dates without a time of day. */
   get isDay(): boolean {
-    return this.isDate ? !this.hasClock : this.isCompactDate && this.maxBytes === 8;
+    return this.isDate ? !this.hasClock : this.isCompactDate && !this.#hasCompactClock;
   }
 
   /** Whether the values may be from a 12-hour clock, with AM and PM elsewhere. */
@@ -200,7 +203,10 @@ export class ColumnProfile {
     if (fraction === undefined && !isAmbiguous) this.integers++;
     if (fraction === undefined && whole.length > SAFE_DIGITS && BigInt(whole) > this.largestInteger)
       this.largestInteger = BigInt(whole);
-    if (COMPACT_DATE.test(text) && parseDate(text, 'ymd') !== undefined) this.compactDates++;
+    if (COMPACT_DATE.test(text) && parseDate(text, 'ymd') !== undefined) {
+      this.compactDates++;
+      this.#hasCompactClock ||= text.length > COMPACT_DAY_DIGITS;
+    }
     const unit = EPOCH_UNITS.get(whole.length);
     if (unit !== undefined && sign === '')
       this.#unitCounts.set(unit, (this.#unitCounts.get(unit) ?? 0) + 1);

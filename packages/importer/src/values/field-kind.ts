@@ -25,3 +25,8 @@ export function isTimeKind(kind: FieldKind): boolean {
 export function isTimeName(name: string): boolean {
   return /time|date|datum|zeit|epoch|fecha|时间|日期|时刻|(?:^|[\W_])ts(?:$|[\W_])/i.test(name);
 }
+
+/** Whether a name such as `Stamp` or `created_at` suggests a time without a word for one. */
+export function hintsAtTime(name: string): boolean {
+  return /stamp|unix|(?:^|[ _])(?:at|start|begin|end)$|^(?:when|from|t)$/i.test(name);
+}
