@@ -194,16 +194,30 @@ function spellingOf(field: string | null): string {
 
 /** The first column if no other has more numbers and times, else the one with the most times, else with the most numbers. */
 function findKeyColumn(records: readonly CsvRecord[], width: number): number {
-  const best = (test: (field: string | null) => boolean): { column: number; count: number } => {
-    const counts = Array.from(
-      { length: width },
-      (_, i) => records.filter(({ fields }) => test(fields[i]!)).length,
-    );
-    const count = counts.reduce((a, b) => Math.max(a, b), 0);
-    return { column: Math.max(0, counts.indexOf(count)), count };
-  };
-  const values = best(isValue);
+  const values = fullestColumn(records, width, isValue);
   if (values.column === 0) return 0;
-  const times = best((field) => isTimeKind(fieldKind(field)));
+  const times = fullestColumn(records, width, (field) => isTimeKind(fieldKind(field)));
   return times.count * 2 >= values.count ? times.column : values.column;
+}
+
+/** The first of the columns in which most fields pass a test, and the number of those fields. */
+function fullestColumn(
+  records: readonly CsvRecord[],
+  width: number,
+  test: (field: string | null) => boolean,
+): { readonly column: number; readonly count: number } {
+  let best = 0;
+  let fewestMisses = records.length;
+  for (let column = 0; column < width; column++) {
+    let misses = 0;
+    for (const { fields } of records) {
+      if (!test(fields[column]!)) misses++;
+      // This column can no longer be the fullest.
+      if (misses >= fewestMisses) break;
+    }
+    if (misses >= fewestMisses) continue;
+    best = column;
+    fewestMisses = misses;
+  }
+  return { column: best, count: records.length - fewestMisses };
 }
