@@ -67,6 +67,11 @@ export function timeCandidates(
   return candidates;
 }
 
+/** Whether a candidate is this date with what is surely its time of day. */
+export function completes({ time, isFiner, isDoubtful }: TimeCandidate, date: TimeSource): boolean {
+  return isFiner && !isDoubtful && time.source === date.source;
+}
+
 /** The value of the option `time` that selects these columns. */
 export function timeOption(time: TimeSource): string {
   return partsOf(time)

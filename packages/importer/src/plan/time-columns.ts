@@ -4,7 +4,7 @@ import type { ImportOptions } from '../options.ts';
 import type { CsvRecord } from '../read/record-reader.ts';
 import { isTimeName } from '../values/field-kind.ts';
 import { columnNamed, partsOf, type FileColumn, type TimeSource } from './file-columns.ts';
-import { timeCandidates, timeOption, type TimeCandidate } from './time-candidates.ts';
+import { completes, timeCandidates, timeOption, type TimeCandidate } from './time-candidates.ts';
 import { Certainty, certaintyOf, isSecondary } from './time-names.ts';
 import { listedTime, unusedClockNotes } from './time-parts.ts';
 import { MIN_GAIN, TimeTrial, type TrialColumns } from './time-trial.ts';
@@ -37,10 +37,10 @@ export function findTime(offered: readonly FileColumn[], clues: TimeClues): Time
   if (chosen === undefined) return undefined;
   const trial = new TimeTrial(sample, clues);
   for (const rival of candidates.slice(1)) {
-    const completes =
-      rival.isFiner && !rival.isDoubtful && rival.time.source === chosen.time.source;
+    // A clock for which the table has no column can only be part of the time.
+    const isNeeded = clues.areUnplaced === true && !chosen.isFiner && completes(rival, chosen.time);
     const isBetter =
-      (completes && clues.areUnplaced === true && !chosen.isFiner) ||
+      isNeeded ||
       hasBetterName(rival, chosen.time, trial) ||
       trial.verdict(chosen.time, rival) === 'yields';
     if (isBetter) chosen = rival;
@@ -68,7 +68,7 @@ function checkAgainst(
   const other = timeOption(rival.time);
   const pattern = rival.needsPattern === true ? ' and time_format' : '';
   throw new ImportError(
-    `a table keeps one row per timestamp, so of the first rows, ${own} would keep ${trial.keptRows(time)} and ${other} would keep ${trial.keptRows(rival.time)}; ` +
+    `a table keeps one row per timestamp, and among the first rows, ${own} would keep ${trial.keptRows(time)} but ${other} would keep ${trial.keptRows(rival.time)}; ` +
       `set time='${other}'${pattern}, or time='${own}' if the rows really repeat, or tags='<column>' if a column names their devices`,
   );
 }

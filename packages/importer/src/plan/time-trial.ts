@@ -1,6 +1,6 @@
 import type { CsvRecord } from '../read/record-reader.ts';
 import { partsOf, type FileColumn, type TimeSource } from './file-columns.ts';
-import type { TimeCandidate } from './time-candidates.ts';
+import { completes, type TimeCandidate } from './time-candidates.ts';
 import { isClearTime, isDeviceName, isNumberName, isRevision } from './time-names.ts';
 
 /** What the rows say about a time and its rival: the time stays, the rival takes its place, or the user must choose. */
@@ -57,7 +57,7 @@ export class TimeTrial {
     const rivalKept = this.keptRows(rival.time);
     if (rivalKept === 0 || rivalKept < kept * MIN_GAIN) return 'stays';
     // A date without its clock is incomplete, whatever else tells the rows apart.
-    if (rival.isFiner && !rival.isDoubtful && rival.time.source === time.source) return 'yields';
+    if (completes(rival, time)) return 'yields';
     // The rows repeat under either time, so neither is their own.
     const repeatsToo = rivalKept * MIN_GAIN < this.#timedRows(rival.time);
     if (repeatsToo && rivalKept < kept * MIN_PARTIAL_GAIN) return 'stays';

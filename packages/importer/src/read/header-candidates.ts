@@ -76,17 +76,19 @@ export function candidateOf(record: CsvRecord, clues: HeaderClues): HeaderCandid
     .filter((column) => column !== undefined && column !== 0);
   const names = new Set(words).size;
   const units = words.filter((word) => UNIT.test(word) || TIME_UNIT.test(word)).length;
-  const isZone = names === 1 && mentionsZone(fields[0] ?? '');
+  const label = fields.find((field) => field !== null) ?? '';
+  const isLabelled = label.endsWith(':') || (names === 1 && mentionsZone(label));
   return {
     record,
     isShifted: false,
     names,
     tableNames: new Set(tableColumns).size,
     namesTime: isTimeName(overTimes) || tableColumnOf(overTimes) === 0,
-    hintsAtTime: hintsAtTime(overTimes),
+    // `Exported at` begins a title.
+    hintsAtTime: hintsAtTime(overTimes) && wordsOf(overTimes).length === 1,
     isDisplaced:
       shape.hasRowNumbers && filledWidth(record) < filled && !COUNTER_NAME.test(fields[0] ?? '#'),
-    isLikeTitle: isZone || fields.some(isTime) || (fields[0]?.endsWith(':') ?? false),
+    isLikeTitle: isLabelled || fields.some(isTime),
     isLikeUnits: TIME_UNIT.test(overTimes) && units * 2 > words.length,
   };
 }
@@ -101,6 +103,19 @@ export function isEvidentHeader(candidate: HeaderCandidate, { shape }: HeaderClu
   if (knownNames(candidate) > 0) return true;
   if (candidate.names === 0 || candidate.isLikeTitle) return false;
   return candidate.hintsAtTime || hasTimeHeading(candidate, shape);
+}
+
+/** Whether a line has the units or a translation of the header directly above it. */
+export function annotates(
+  line: HeaderCandidate,
+  main: HeaderCandidate,
+  clues: HeaderClues,
+): boolean {
+  const surplus = filledWidth(main.record) - filledWidth(line.record);
+  if (main.isLikeTitle || main.isShifted || surplus < 0) return false;
+  if (line.isLikeUnits) return main.hintsAtTime || hasTimeHeading(main, clues.shape);
+  if (surplus > 0 || main.names < line.names || isComment(main.record)) return false;
+  return hasTimeHeading(main, clues.shape);
 }
 
 /** Whether a line has a different word for each column. */
@@ -161,10 +176,10 @@ function datedCandidate(record: CsvRecord, clues: HeaderClues): HeaderCandidate 
   if (fieldKind(record.fields[shape.timeColumn] ?? null) !== 'date') return undefined;
   if (filledWidth(record) !== filled || !shape.hasWordsForNumbers(record)) return undefined;
   const fields = record.fields.with(shape.timeColumn, null);
-  const candidate = candidateOf({ ...record, fields }, clues);
   // A row may have words too, as in `2024-09-14 08:00,off,off`.
-  if (new Set(fields.slice(0, filled)).size < filled || candidate.isLikeTitle) return undefined;
-  if (fields.some(isValue)) return undefined;
+  if (new Set(fields.slice(0, filled)).size < filled || fields.some(isValue)) return undefined;
+  const candidate = candidateOf({ ...record, fields }, clues);
+  if (candidate.isLikeTitle) return undefined;
   return knownNames(candidate) > 0 || !shape.hasTypicalTime(record) ? candidate : undefined;
 }
 
@@ -174,9 +189,13 @@ function shiftedCandidate(record: CsvRecord, clues: HeaderClues): HeaderCandidat
   const headings = record.fields.slice(0, filledWidth(record));
   if (headings.length !== filled - 1 || isComment(record)) return undefined;
   if (!headings.every((heading) => fieldKind(heading) === 'text')) return undefined;
+  // Its names are in their places already.
   if (lacksLastName(headings, shape)) return undefined;
   const candidate = { ...candidateOf(shiftedRecord(record), clues), isShifted: true };
-  if (hasTimeHeading(candidate, shape) || knownNames(candidate) === filled - 1) return candidate;
+  if (knownNames(candidate) === filled - 1) return candidate;
+  if (candidate.isLikeTitle) return undefined;
+  // Rows may have names in place of numbers.
+  if (hasTimeHeading(candidate, shape) && shape.hasRowNames) return candidate;
   // Without a telling name, the line could as well be a title.
   if (!shape.hasRowNumbers) return undefined;
   const isTimeNamed = candidate.namesTime || candidate.hintsAtTime;

@@ -1,6 +1,7 @@
 /** Reads the sample under each plausible header, and counts what becomes of its lines. */
 import type { ImportOptions } from '../options.ts';
 import {
+  annotates,
   candidateOf,
   candidatesOf,
   hasTimeHeading,
@@ -53,7 +54,7 @@ export interface Trial {
   readonly refusedLines: number;
   /** The first of these that is evidently a header, or a later header whose rows would be refused. */
   readonly refusedHeader: HeaderCandidate | undefined;
-  /** The line above is a header of as many names, which this one annotates or translates. */
+  /** The line above is a header, for which this one has units or a translation. */
   readonly isSubheading: boolean;
   /** A blank line separates it from the titles. */
   readonly isAfterGap: boolean;
@@ -78,7 +79,8 @@ export class HeaderTrials {
   /** `records` has no empty ones. `tableNames`: the columns of the table, if it exists. */
   constructor(records: readonly CsvRecord[], shape: RowShape, tableNames: readonly string[]) {
     const kinds = kindsOfHead(records, shape);
-    const firstRow = Math.max(0, kinds.indexOf('row'));
+    let firstRow = Math.max(0, kinds.indexOf('row'));
+    while (kinds[firstRow - 1] === 'dated') firstRow--;
     const rows = records.slice(firstRow);
     this.#records = records;
     this.clues = { shape, filled: shape.filledIn(rows), tableColumnOf: indexOfName(tableNames) };
@@ -99,7 +101,7 @@ export class HeaderTrials {
     const plausible = this.#lines.flatMap(({ candidates }, at) =>
       candidates.map((candidate) => ({ candidate, at })),
     );
-    const firstDated = this.#lines.findIndex(({ kind }) => kind === 'dated' || kind === 'row');
+    const firstDated = this.#lines.findIndex(({ kind }) => isTimed(kind));
     const trials: Trial[] = [];
     for (const { candidate, at } of atBothEnds(plausible)) {
       // It takes a list of names to make titles of the dated lines above it.
@@ -125,15 +127,19 @@ export class HeaderTrials {
     return candidates.map((candidate) => this.#try(candidate, 0, 'exact'));
   }
 
-  /** Undefined for a line that is too wide to be taken without a sign. */
+  /** Undefined for a line that its width or its place rules out. */
   #fitOf(candidate: HeaderCandidate, at: number, isPromised: boolean): Fit | undefined {
     const { shape } = this.clues;
     const width = filledWidth(candidate.record);
+    // R writes nothing between the header and the rows.
+    if (candidate.isShifted && !isTimed(this.#lines[at + 1]?.kind)) return undefined;
     if (width <= shape.fields) return 'exact';
+    // Such a line describes the file or another table.
     if (candidate.isLikeTitle || misplacesColumn(candidate, this.clues)) return undefined;
     if (this.#headsOtherTable(at)) return undefined;
     if (this.#longWidths.has(width)) return 'longRows';
-    if (candidate.tableNames > 0 || hasTimeHeading(candidate, shape)) return 'named';
+    const namesTime = candidate.hintsAtTime || hasTimeHeading(candidate, shape);
+    if (namesTime || candidate.tableNames > 0) return 'named';
     return isPromised || isTerse(candidate, shape) ? 'terse' : undefined;
   }
 
@@ -224,21 +230,15 @@ export class HeaderTrials {
   }
 
   #isSubheading(header: HeaderCandidate, previous: Line | undefined): boolean {
-    const isMain = (main: HeaderCandidate): boolean =>
-      hasTimeHeading(main, this.clues.shape) &&
-      !main.isLikeTitle &&
-      !isComment(main.record) &&
-      main.names >= header.names &&
-      filledWidth(main.record) === filledWidth(header.record) &&
-      previous!.record.line + 1 === header.record.line;
-    return previous?.candidates.some(isMain) ?? false;
+    if (previous === undefined || previous.record.line + 1 !== header.record.line) return false;
+    return previous.candidates.some((main) => annotates(header, main, this.clues));
   }
 }
 
 /** The kinds of the lines that may be a header or precede one. */
 function kindsOfHead(records: readonly CsvRecord[], shape: RowShape): Line['kind'][] {
   // If no line has a value, nothing tells titles from rows.
-  if (shape.models.length === 0) return records.slice(0, 1).map(() => 'other');
+  if (!shape.hasRows) return records.slice(0, 1).map(() => 'other');
   const kinds: Line['kind'][] = [];
   let rows = 0;
   for (const record of records) {
@@ -260,6 +260,10 @@ function promoteLongRuns(lines: readonly Line[]): void {
   }
   for (const run of runs)
     if (run.length > MAX_DATED_TITLES) for (const line of run) line.kind = 'row';
+}
+
+function isTimed(kind: Line['kind'] | undefined): boolean {
+  return kind === 'row' || kind === 'dated';
 }
 
 function isRepeated(record: CsvRecord, header: HeaderCandidate | undefined): boolean {

@@ -31,19 +31,19 @@ const EVIDENCE: readonly Criterion[] = [
   ({ isSubheading }) => !isSubheading,
   ofHeader(knownNames),
   ({ refusedHeader }) => refusedHeader === undefined,
-  ofHeader(() => true),
-  ofHeader(({ isLikeUnits }) => !isLikeUnits),
+  ({ header }) => header !== undefined,
   ({ fit }) => fit !== 'terse',
   ofHeader(({ names }) => names),
   ofHeader(({ isLikeTitle }) => !isLikeTitle),
   ofHeader(({ isDisplaced }) => !isDisplaced),
   ofHeader(({ namesTime }) => namesTime),
-  ofHeader(({ tableNames }) => tableNames),
+  // A unit such as `A` may be a column's name by chance.
+  ofHeader(({ tableNames, isLikeUnits }) => (isLikeUnits ? 0 : tableNames)),
   ofHeader(({ hintsAtTime }) => hintsAtTime),
   ({ refusedLines }) => -refusedLines,
 ];
 
-/** How files tend to be written. If these are equal too, the first line wins. */
+/** How files tend to be written. */
 const CUSTOMS: readonly Criterion[] = [
   ({ fit }) => fit === 'longRows',
   ({ fit }) => fit === 'exact',
@@ -54,19 +54,20 @@ const CUSTOMS: readonly Criterion[] = [
 /** `trials` are in the order of their lines. */
 export function chooseHeader(trials: readonly Trial[], clues: HeaderClues): HeaderChoice {
   let best = trials[0]!;
-  for (const trial of trials.slice(1)) {
-    const lead = compare(trial, best, EVIDENCE) || compare(trial, best, CUSTOMS);
-    if (
-      lead > 0 ||
-      (lead === 0 && trial.isAfterGap && trial.header!.record.line > best.header!.record.line)
-    )
-      best = trial;
-  }
+  for (const trial of trials.slice(1)) if (isBetter(trial, best)) best = trial;
   const doubt =
     skippedRowDoubt(best, trials) ??
     refusedHeaderDoubt(best, trials, clues) ??
     orderDoubt(best, trials);
   return { trial: best, doubt };
+}
+
+/** `later` is not from an earlier line than `best`. */
+function isBetter(later: Trial, best: Trial): boolean {
+  const lead = compare(later, best, EVIDENCE) || compare(later, best, CUSTOMS);
+  if (lead !== 0) return lead > 0;
+  // Of two equal lines, the second has units, unless a blank line sets the first apart as a title.
+  return later.isAfterGap && later.header?.record.line !== best.header?.record.line;
 }
 
 /** Positive if `a` is better, and 0 if the criteria do not tell. */

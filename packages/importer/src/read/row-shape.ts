@@ -24,10 +24,12 @@ export class RowShape {
   readonly keyColumn: number;
   /** The first column of times, or else the key column. */
   readonly timeColumn: number;
-  /** Rows from the middle of the sample, which is far from both titles and footers. */
-  readonly models: readonly CsvRecord[];
-  /** The first column has a different integer in each row, and is not the time. */
+  /** The first column has a different value in each row, and is not the time. */
+  readonly hasRowNames: boolean;
+  /** Those values are integers. */
   readonly hasRowNumbers: boolean;
+  /** Rows from the middle of the sample, which is far from both titles and footers. */
+  readonly #models: readonly CsvRecord[];
   /** Undefined if the times are in a form that only an option makes readable. */
   readonly #timeKind: FieldKind | undefined;
   readonly #timeSpellings: ReadonlySet<string> | undefined;
@@ -41,19 +43,26 @@ export class RowShape {
     const counted = withoutKeyValues(usual.slice(0, COUNTED_RECORDS));
     this.keyColumn = findKeyColumn(counted, this.fields);
     const keyed = counted.filter((record) => this.isKeyed(record));
-    this.models = keyed.slice(Math.floor(keyed.length / 2)).slice(0, MODEL_ROWS);
+    this.#models = keyed.slice(Math.floor(keyed.length / 2)).slice(0, MODEL_ROWS);
     const columns = Array.from({ length: this.fields }, (_, column) =>
-      this.models.map(({ fields }) => fields[column]!),
+      this.#models.map(({ fields }) => fields[column]!),
     );
     this.#contents = columns.map(commonContent);
     this.#hasDigits = columns.map((fields) => fields.some(startsWithDigit));
     const time = this.#findTimes(columns);
     const timeColumn = time?.column ?? findDatesInDigits(columns);
     this.timeColumn = timeColumn ?? this.keyColumn;
-    this.hasRowNumbers = this.timeColumn > 0 && areDistinctIntegers(columns[0]!);
+    const [first = []] = columns;
+    this.hasRowNames = this.timeColumn > 0 && new Set(first).size === first.length;
+    this.hasRowNumbers = this.hasRowNames && first.every((field) => /^\d+$/.test(field ?? ''));
     this.#timeKind = time?.kind;
     this.#timeSpellings =
       timeColumn === undefined ? undefined : new Set(columns[timeColumn]!.map(spellingOf));
+  }
+
+  /** False if no line has a number or a time. */
+  get hasRows(): boolean {
+    return this.#models.length > 0;
   }
 
   /** Whether the rows have times that need no option to be recognized. */
@@ -62,7 +71,7 @@ export class RowShape {
   }
 
   hasTimesIn(column: number): boolean {
-    return this.models.some(({ fields }) => {
+    return this.#models.some(({ fields }) => {
       const field = fields[column] ?? null;
       return isTimeKind(fieldKind(field)) || COMPACT_DATE.test(field ?? '');
     });
@@ -130,7 +139,7 @@ export class RowShape {
   }
 
   get #hasEpochKeys(): boolean {
-    return fieldKind(this.models[0]!.fields[this.keyColumn]!) === 'epoch';
+    return fieldKind(this.#models[0]!.fields[this.keyColumn]!) === 'epoch';
   }
 
   /** A station's number may be as long as a time since 1970, so dates count first. */
@@ -178,12 +187,6 @@ function findDatesInDigits(columns: readonly (readonly (string | null)[])[]): nu
 
 function isDateInDigits(field: string | null): boolean {
   return field !== null && (COMPACT_DATE.test(field) || YEAR.test(field));
-}
-
-function areDistinctIntegers(fields: readonly (string | null)[]): boolean {
-  return (
-    fields.every((field) => /^\d+$/.test(field ?? '')) && new Set(fields).size === fields.length
-  );
 }
 
 /** `2024-01-31 08:00` has the spelling `date 9-9-9 9:9`. */

@@ -67,7 +67,7 @@ export function randomSheet(dice: Dice, readings: Readings): Sheet {
   const titles = dice.shuffled(TITLES).slice(0, dice.below(4)).flat();
   // Nothing tells such a title from a row, so the import must ask.
   if (dice.oneIn(80)) titles.push(rows.at(-1)!);
-  if (dice.oneIn(4)) for (const row of rows) if (row.at(-1) === null) row.pop();
+  if (variant !== 'numbered' && dice.oneIn(4)) dropEmptyEnds(rows);
   const footers = dice.oneIn(3) ? [dice.pick(FOOTERS)!] : [];
   return {
     lines: [...titles, ...head, ...rows, ...footers],
@@ -81,6 +81,10 @@ export function randomSheet(dice: Dice, readings: Readings): Sheet {
 function addRemarks(dice: Dice, header: Cell[], rows: Cell[][]): void {
   header.push('Remark');
   for (const row of rows) if (dice.oneIn(8)) row.push('door open');
+}
+
+function dropEmptyEnds(rows: Cell[][]): void {
+  for (const row of rows) if (row.at(-1) === null) row.pop();
 }
 
 /** pandas gives the row numbers an empty heading, and R none at all. */
