@@ -16,7 +16,7 @@ const connection = () => ['-h', 'localhost', '-P', String(dnode.port)];
 const tool = (name: ToolName, ...words: string[]) =>
   runTool(name, [...connection(), ...words], folder);
 
-test('the shell has a flag and a command; its importer and dump files stay in dialect 2', async () => {
+test('the shell has a flag and a command; imported rows and dump files stay in dialect 2', async () => {
   const probe = `select v * 111 from d.t where note = ${PROBE};`;
   fs.writeFileSync(path.join(folder, 'rows.csv'), `ts,note\n${T},c:\\temp\n`);
   fs.writeFileSync(path.join(folder, 'dbs.sql'), 'create database dumped;\n');
@@ -30,7 +30,7 @@ test('the shell has a flag and a command; its importer and dump files stay in di
   );
   expect(out.match(/^ *(111|222)/gm)!.map(Number)).toEqual([222, 111, 111, 222, 111]);
   expect(await run('select note from imported.t')).toEqual([['c:\\temp']]);
-  expect([await updateOf('dumped'), await updateOf('imported')]).toEqual([0, 0]);
+  expect([await updateOf('dumped'), await updateOf('imported')]).toEqual([0, 2]);
   const bad = await attemptTool('taos', [...connection(), '-s', 'set dialect 4'], folder);
   expect(bad.err).toContain("'4' is not an SQL dialect");
 });

@@ -1,5 +1,5 @@
 /** What the name of a column says about the times in it. */
-import { sqlName, withoutUnit } from '../read/names.ts';
+import { looseName, sqlName, withoutUnit } from '../read/names.ts';
 import { spaced } from '../time/header-hints.ts';
 import { isTimeName } from '../values/field-kind.ts';
 
@@ -69,7 +69,7 @@ export function isClearTime(heading: string): boolean {
 
 /** Whether a name says only "date". */
 export function isPlainDate(heading: string): boolean {
-  return /^\W*(?:date|datum|fecha|日期)\W*$/i.test(heading);
+  return /^(?:date|datum|fecha|日期)$/.test(looseName(heading));
 }
 
 /** Whether a name such as `updated_at` denotes the time of a correction. */

@@ -148,6 +148,7 @@ test("times are read in the session's zone, and other data starts afresh", async
   const countAtNewYear = (table: string) =>
     sql(cluster.first, `select count(*) from zoned.${table} where _c0 = '2021-01-01T00:00:00Z'`);
   expect(await countAtNewYear('imported')).toEqual([[2]]);
+  await sql(cluster.first, 'alter database zoned update 0');
   await write.click();
   await page.getByText('2 rows were discarded').waitFor();
   await page.getByText('Options', { exact: true }).click();
