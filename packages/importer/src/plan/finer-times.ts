@@ -69,8 +69,8 @@ function withDigitClock(
     const isNeighbour = Math.abs(column.index - source.index) === 1;
     if (naming === 'denied' || (naming !== 'plain' && !isNeighbour)) continue;
     const digits = digitClockOf(column, sample);
-    // Without a name, only the spelling tells such a clock from a reading.
-    if (digits === undefined || (naming === 'none' && !digits.isEvident)) continue;
+    // Without a plain name, only the spelling tells such a clock from a reading.
+    if (digits === undefined || (!digits.isEvident && !isClockName(column.heading))) continue;
     finer.push({
       time: { source, clock: column, clockDigits: digits.count },
       isDoubtful: naming === 'none' || !digits.isEvident,

@@ -9,8 +9,8 @@ import { clockOf, halfOfDay, timeInNumbers } from './time-parts.ts';
 
 /** One way to time the rows. */
 export interface TimeCandidate extends PossibleTime {
-  /** It adds a time of day or a fraction to an earlier candidate. */
-  readonly isFiner: boolean;
+  /** The time of an earlier candidate, if this one adds a time of day or a fraction to it. */
+  readonly coarser: TimeSource | undefined;
 }
 
 /**
@@ -50,9 +50,9 @@ export function timeCandidates(
 ): TimeCandidate[] {
   const candidates: TimeCandidate[] = [];
   const add = (time: TimeSource, isDoubtful: boolean): void => {
-    candidates.push({ time, isDoubtful, isFiner: false });
+    candidates.push({ time, isDoubtful, coarser: undefined });
     for (const finer of finerTimes(time, columns, sample))
-      candidates.push({ ...finer, isDoubtful: isDoubtful || finer.isDoubtful, isFiner: true });
+      candidates.push({ ...finer, isDoubtful: isDoubtful || finer.isDoubtful, coarser: time });
   };
   for (const source of rankedColumns(columns, options)) {
     if (candidates.length >= MAX_CANDIDATES) break;
@@ -68,8 +68,8 @@ export function timeCandidates(
 }
 
 /** Whether a candidate is this date with what is surely its time of day. */
-export function completes({ time, isFiner, isDoubtful }: TimeCandidate, date: TimeSource): boolean {
-  return isFiner && !isDoubtful && time.source === date.source;
+export function completes({ coarser, isDoubtful }: TimeCandidate, date: TimeSource): boolean {
+  return !isDoubtful && coarser?.source === date.source;
 }
 
 /** The value of the option `time` that selects these columns. */

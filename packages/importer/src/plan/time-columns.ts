@@ -38,7 +38,8 @@ export function findTime(offered: readonly FileColumn[], clues: TimeClues): Time
   const trial = new TimeTrial(sample, clues);
   for (const rival of candidates.slice(1)) {
     // A clock for which the table has no column can only be part of the time.
-    const isNeeded = clues.areUnplaced === true && !chosen.isFiner && completes(rival, chosen.time);
+    const isNeeded =
+      clues.areUnplaced === true && chosen.coarser === undefined && completes(rival, chosen.time);
     const isBetter =
       isNeeded ||
       hasBetterName(rival, chosen.time, trial) ||
@@ -78,6 +79,7 @@ function hasBetterName(rival: TimeCandidate, time: TimeSource, trial: TimeTrial)
   const other = rival.time.source;
   const chosen = time.source;
   if (rival.isDoubtful || other === chosen) return false;
+  // Numbers without a word for time in their name can win only by the rows that they keep.
   if (!other.profile.isDate && !isTimeName(other.heading)) return false;
   // With tags, fewer different times may keep more rows.
   if (trial.keptRows(rival.time) < trial.keptRows(time)) return false;
@@ -98,14 +100,14 @@ function hasBetterName(rival: TimeCandidate, time: TimeSource, trial: TimeTrial)
 
 /** Names the best alternative, and says how a clock was read or why none was. */
 function notesOn(
-  { time, isFiner }: TimeCandidate,
+  { time, coarser }: TimeCandidate,
   candidates: readonly TimeCandidate[],
   columns: readonly FileColumn[],
 ): string[] {
   const { source, clock, clockDigits } = time;
   const notes: string[] = [];
   const rival = candidates.find(
-    (one) => !one.isDoubtful && !one.isFiner && one.time.source !== source,
+    (one) => !one.isDoubtful && one.coarser === undefined && one.time.source !== source,
   );
   if (rival !== undefined)
     notes.push(
@@ -115,6 +117,7 @@ function notesOn(
     notes.push(
       `column ${clock.name} is read as the time of day, with two digits each for the hour, the minute and any second; otherwise set time='${timeOption(time)}' and time_format`,
     );
-  if (clock === undefined && !isFiner) notes.push(...unusedClockNotes(source, columns));
+  if (clock === undefined && coarser === undefined)
+    notes.push(...unusedClockNotes(source, columns));
   return notes;
 }

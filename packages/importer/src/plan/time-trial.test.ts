@@ -87,6 +87,11 @@ test.each<[string, Fields, number]>([
     3,
   ],
   ['date,sensor,last_service', (row) => [second(0), `s${row}`, second(row)], 1],
+  [
+    'date,device,received_at',
+    (row) => [second(row >> 2), `s${row < 4 ? row % 3 : row % 4}`, second(row)],
+    3,
+  ],
   ['time,updated_at', (row) => [second(row >> 1), second(row)], 6],
   ['time,ms', (row) => [second(row >> 1), 99 - row], 6],
   ['due_date,paid_date', (row) => [second(row >> 1), second(Math.min(row, 7))], 6],

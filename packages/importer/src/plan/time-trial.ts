@@ -20,6 +20,8 @@ export const MIN_GAIN = 1.1;
 const MIN_PARTIAL_GAIN = 1.5;
 /** With devices, nearly every row has its own device and time. */
 const MIN_DEVICE_SHARE = 0.98;
+/** A column that is named like a device needs less, since devices also send copies and corrections. */
+const MIN_NAMED_DEVICE_SHARE = 0.75;
 /** Rows are sent again or corrected about this often at most. Under a time that keeps fewer, they are different readings. */
 const MAX_VERSIONS = 3;
 
@@ -56,6 +58,8 @@ export class TimeTrial {
     const kept = this.keptRows(time);
     const rivalKept = this.keptRows(rival.time);
     if (rivalKept === 0 || rivalKept < kept * MIN_GAIN) return 'stays';
+    // The added column gains nothing, so the rival counts only without it.
+    if (rival.coarser !== undefined && rivalKept <= this.keptRows(rival.coarser)) return 'stays';
     // A date without its clock is incomplete, whatever else tells the rows apart.
     if (completes(rival, time)) return 'yields';
     // The rows repeat under either time, so neither is their own.
@@ -68,7 +72,7 @@ export class TimeTrial {
     if (isRevision(rival.time.source.heading) && areCorrections) return 'stays';
     // Files tend to begin with their timestamp.
     const isOvertaken = !isClear && rival.time.source.index < time.source.index;
-    const mayBeCopies = !isOvertaken && !rival.isFiner && (isClear || hasFewVersions);
+    const mayBeCopies = !isOvertaken && rival.coarser === undefined && (isClear || hasFewVersions);
     if (mayBeCopies && this.#areCopies(time, rival.time)) return 'stays';
     if (!isClear && !rival.isDoubtful) return 'yields';
     // A single repeat may be chance, and is no reason to stop.
@@ -89,11 +93,23 @@ export class TimeTrial {
       this.#mayBeDevice(column, time),
     );
     const tellApart = (columns: readonly FileColumn[]): boolean =>
-      this.#keptWith(time, columns) >= this.#keptWith(rival, columns) * MIN_DEVICE_SHARE;
+      this.#tellApart(columns, time, rival);
     if (labels.some((column) => tellApart([column]))) return true;
     // A device may have several labels, such as a site and a number.
     const recur = labels.length > 1 && this.#groups([], labels).size * 2 <= this.#rows.length;
     return recur && tellApart(labels);
+  }
+
+  /** Whether, with these columns as tags, a time keeps about as many rows as its rival. */
+  #tellApart(columns: readonly FileColumn[], time: TimeSource, rival: TimeSource): boolean {
+    const kept = this.#keptWith(time, columns);
+    // A column that merely changes with the rival tells few rows apart.
+    if (kept * MAX_VERSIONS < this.#timedRows(time)) return false;
+    const isNamed = columns.some(({ heading }) => isDeviceName(heading));
+    // A device that is the same in all rows explains nothing.
+    const explainsMost = kept >= this.keptRows(time) * MIN_PARTIAL_GAIN;
+    const share = isNamed && explainsMost ? MIN_NAMED_DEVICE_SHARE : MIN_DEVICE_SHARE;
+    return kept >= this.#keptWith(rival, columns) * share;
   }
 
   #mayBeDevice(column: FileColumn, time: TimeSource): boolean {

@@ -1,7 +1,6 @@
 /** Detects the syntax of a file from its beginning: line ends, separator and escapes. */
 import type { ImportOptions } from '../options.ts';
 import { fieldKind, isTimeKind } from '../values/field-kind.ts';
-import { isKeyValue } from './lines.ts';
 import type { Dialect } from './quote-styles.ts';
 import { RecordReader, occurrences, type CsvRecord } from './record-reader.ts';
 
@@ -15,7 +14,6 @@ export interface TextSample {
 /** In order of preference. */
 const SEPARATORS = [',', ';', '\t', '|'];
 const SCORED_RECORDS = 1000;
-const KEY_VALUE_SCORE = 0.3;
 
 /** Chooses the dialect under which the sample looks most like a table, preferably of `expectedWidth` columns. */
 export function detectDialect(
@@ -67,30 +65,25 @@ function recordsOf({ text, isWhole }: TextSample, dialect: Dialect): CsvRecord[]
   return [...reader.push(text), ...(isWhole ? reader.end() : [])];
 }
 
-/** The number of fields that the data rows have, and how much the records of that width look like data. */
+/** The number of fields that the data rows have, and how much the records of that width look like data. `weightOf` scales each record's part in that. */
 export function usualWidth(
   records: readonly CsvRecord[],
   expectedWidth?: number,
+  weightOf: (record: CsvRecord) => number = () => 1,
 ): { readonly width: number; readonly score: number } {
   const scores = new Map<number, number>();
   for (const record of records.slice(0, SCORED_RECORDS)) {
-    if (record.isBroken) continue;
-    const width = record.fields.length;
-    scores.set(width, (scores.get(width) ?? 0) + rowScore(record, expectedWidth));
+    const { fields, isBroken } = record;
+    if (isBroken) continue;
+    const kinds = fields.map(fieldKind);
+    const values = kinds.filter((kind) => kind !== 'text' && kind !== 'empty').length;
+    const score =
+      (fields.length === 1 ? 0.001 : 0.25 + values / fields.length) +
+      (kinds.some(isTimeKind) && fields.length > 1 ? 2 : 0) +
+      (fields.length === expectedWidth && values > 0 ? 0.5 : 0);
+    scores.set(fields.length, (scores.get(fields.length) ?? 0) + score * weightOf(record));
   }
   let best = { width: 0, score: 0 };
   for (const [width, score] of scores) if (score > best.score) best = { width, score };
   return best;
-}
-
-/** How much a record looks like a row of data. */
-function rowScore(record: CsvRecord, expectedWidth: number | undefined): number {
-  const { fields } = record;
-  const kinds = fields.map(fieldKind);
-  const values = kinds.filter((kind) => kind !== 'text' && kind !== 'empty').length;
-  const expected = fields.length === expectedWidth && values > 0 ? 0.5 : 0;
-  if (fields.length === 1) return 0.001 + expected;
-  // A preamble may have more such lines than a short file has rows.
-  if (fields.length === 2 && isKeyValue(record)) return KEY_VALUE_SCORE + expected;
-  return 0.25 + values / fields.length + (kinds.some(isTimeKind) ? 2 : 0) + expected;
 }

@@ -178,6 +178,12 @@ describe.each([
   });
 });
 
+test('a preamble may be long', async () => {
+  await expectWritten(csv(`${'key,some,text|'.repeat(1500)}time,temp,hum|${ROWS}`), {
+    schema: SWAPPED,
+  });
+});
+
 test('a header that lacks its last name is not shifted', async () => {
   const { statements } = await load(csv('id,time,|1,@1,21|2,@2,22'), { schema: null });
   expect(statements[0]).toContain('(time timestamp, id bigint, c2 bigint)');

@@ -5,10 +5,12 @@ import { usualWidth } from './dialect.ts';
 import { filledWidth, isKeyValue, isValue, startsWithDigit } from './lines.ts';
 import type { CsvRecord } from './record-reader.ts';
 
-/** The records among which the key column is sought. */
+/** The records among which the key column and the model rows are sought. */
 const COUNTED_RECORDS = 1000;
 /** The rows with which other lines are compared. */
 const MODEL_ROWS = 20;
+/** A preamble may have more lines such as `From,2024-01-31` than a short file has rows. */
+const KEY_VALUE_WEIGHT = 0.25;
 /** A date, though perhaps not a valid one. */
 const LIKE_DATE = /^\d+[-./]\w+[-./]\d/;
 const YEAR = /^(?:19|20)\d\d$/;
@@ -38,11 +40,11 @@ export class RowShape {
 
   /** `expectedWidth`: the number of the table's columns, if it exists. */
   constructor(records: readonly CsvRecord[], expectedWidth?: number) {
-    this.fields = usualWidth(records, expectedWidth).width;
+    this.fields = usualWidth(records, expectedWidth, weightOf).width;
     const usual = records.filter((record) => this.hasUsualWidth(record));
     const counted = withoutKeyValues(usual.slice(0, COUNTED_RECORDS));
     this.keyColumn = findKeyColumn(counted, this.fields);
-    const keyed = counted.filter((record) => this.isKeyed(record));
+    const keyed = withoutKeyValues(this.#firstKeyed(usual));
     this.#models = keyed.slice(Math.floor(keyed.length / 2)).slice(0, MODEL_ROWS);
     const columns = Array.from({ length: this.fields }, (_, column) =>
       this.#models.map(({ fields }) => fields[column]!),
@@ -138,6 +140,15 @@ export class RowShape {
     return filled;
   }
 
+  #firstKeyed(records: readonly CsvRecord[]): CsvRecord[] {
+    const keyed: CsvRecord[] = [];
+    for (const record of records) {
+      if (this.isKeyed(record)) keyed.push(record);
+      if (keyed.length === COUNTED_RECORDS) break;
+    }
+    return keyed;
+  }
+
   get #hasEpochKeys(): boolean {
     return fieldKind(this.#models[0]!.fields[this.keyColumn]!) === 'epoch';
   }
@@ -154,6 +165,10 @@ export class RowShape {
     );
     return epochs < 0 ? undefined : { column: epochs, kind: 'epoch' };
   }
+}
+
+function weightOf(record: CsvRecord): number {
+  return record.fields.length === 2 && isKeyValue(record) ? KEY_VALUE_WEIGHT : 1;
 }
 
 /** Leaves out lines such as `From,2024-01-31,,`, unless the rows themselves are like that. */
