@@ -135,6 +135,36 @@ test('a file with many devices: repeats are reported, and tags keep every row', 
   expect(foreign.err).toContain('is not a child table of copy');
 });
 
+test.each([
+  ['by_flag', '', ['--dialect', '3'], 99],
+  ['by_statement', 'set dialect 3;', [], 99],
+  ['by_default', '', [], 1],
+])(
+  "a new database has the update of the session's dialect: %s",
+  async (db, before, flags, kept) => {
+    const file = save('first.csv', 'ts,v\n2024-03-04T06:00:00Z,1\n');
+    await shell(`${before} insert into ${db}.t file '${file}' with (create='yes')`, ...flags);
+    await post(`insert into ${db}.t values ('2024-03-04T06:00:00Z', 99)`);
+    expect(await rows(`select v from ${db}.t`)).toEqual([[kept]]);
+  },
+);
+
+test('rows that repeat a time only late in a file fail the import, with advice that keeps them', async () => {
+  const iso = (second: number) => new Date(Date.UTC(2024, 2, 4, 0, 0, second)).toISOString();
+  const lines = Array.from(
+    { length: 9000 },
+    (_, i) => `${iso(i)},${i},${iso(Math.min(i, 7999))}\n`,
+  );
+  const file = save('frozen.csv', 'Stamp,CO2,Analyzer_DateTime\n', lines.join(''));
+  const { err, status } = await shell(`insert into csv.frozen file '${file}' with (create='yes')`);
+  expect(err).toContain("import into a new table: with (time='stamp')");
+  expect(err).toContain('1000 of 9000 row(s) repeat a time, but differ in stamp');
+  expect(err).not.toContain('tags=');
+  expect(status).toBe(1);
+  const kept = await shell(`insert into csv.kept file '${file}' with (create='yes', time='stamp')`);
+  expect(kept.out).toContain('9000 of 9000 row(s)');
+});
+
 test('a dry run states how times are read and writes nothing; the import states the same', async () => {
   const clocks = ['01:30', '02:00', '02:30', '02:00', '02:30', '03:00'];
   const file = save(

@@ -9,6 +9,7 @@ import { rowsOf } from '../read/table-file.ts';
 import type { Value } from '../values/converters.ts';
 import { BatchWriter } from './batch-writer.ts';
 import { ColumnWidener } from './column-widener.ts';
+import type { BetterTime } from './repeat-watch.ts';
 import { valueColumns, type Row } from './row-converter.ts';
 import { RowSequencer } from './row-sequencer.ts';
 import { Tally, type RefusedRow } from './tally.ts';
@@ -23,6 +24,8 @@ export interface ImportSummary {
   /** Rows with the table and timestamp of an earlier row; the database's `update` option decides which one stays. */
   readonly repeated: number;
   readonly firstRepeatedLine: number | undefined;
+  /** Set if other columns of times tell the repeated rows apart, and no column of devices does. */
+  readonly betterTime: BetterTime | undefined;
   readonly refused: number;
   /** The first of the refused rows. */
   readonly refusedRows: readonly RefusedRow[];
@@ -66,6 +69,8 @@ export async function importCsv(job: ImportJob): Promise<ImportSummary> {
   const tally = new Tally(job.options.max_errors ?? DEFAULT_MAX_ERRORS);
   try {
     if (plan.columns.length === 0) return summaryOf(plan, tally);
+    if (plan.databaseStatement !== undefined)
+      await job.database.createDatabase(plan.databaseStatement);
     for (const sql of plan.statements) await job.database.execute(sql);
     const pass = passOver(job, plan, tally, false);
     const keepsFirst = (await optionsOf(job.database, job.target.db))?.update === 0;
@@ -150,6 +155,7 @@ export async function previewCsv(job: ImportJob, maxRows: number): Promise<Impor
     .sort((a, b) => a.line - b.line)
     .map((row) => columns.map((column) => shownValue(job, plan, column, row)));
   const statements = [...plan.statements, ...(pass?.widener.statements ?? [])];
+  if (plan.databaseStatement !== undefined) statements.unshift(plan.databaseStatement);
   const summary = summaryOf(plan, tally, pass);
   return { ...summary, fileColumns, columns, rows, statements, isWhole: file.isAtEnd };
 }
@@ -200,6 +206,7 @@ function summaryOf(plan: ImportPlan, tally: Tally, pass?: Pass): ImportSummary {
     discarded,
     repeated,
     firstRepeatedLine,
+    betterTime: pass?.sequencer.repeatWatch?.betterTime(),
     refused,
     refusedRows,
     time,

@@ -67,10 +67,14 @@ export interface ImportPlan {
   readonly fileColumns: readonly FileColumn[];
   /** Those that the table lacks and the first rows leave out. A later row with such a value is refused. */
   readonly vacantColumns: readonly FileColumn[];
+  /** Empty unless position has decided for some column. No line may then have the table's names in another order. */
+  readonly bindingsByPosition: readonly Binding[];
   /** Empty if the file has no rows. */
   readonly columns: readonly PlannedColumn[];
   readonly precision: Precision;
-  /** Statements that create the database and the table. */
+  /** The statement that creates the database, if that is missing. */
+  readonly databaseStatement?: string | undefined;
+  /** Statements that create the table. */
   readonly statements: readonly string[];
   /** Assumptions that the user should know of. */
   readonly notes: readonly string[];
@@ -97,7 +101,8 @@ export async function planImport(job: ImportJob, maxRows = Infinity): Promise<Im
     const notes = unusedOptionNotes(file, job.options);
     const columns = fileColumns(file, job.options);
     const vacantColumns: FileColumn[] = [];
-    const plan = { fileColumns: columns, vacantColumns, notes, statements: [] };
+    const bindingsByPosition: Binding[] = [];
+    const plan = { fileColumns: columns, vacantColumns, bindingsByPosition, notes, statements: [] };
     if (file.sample.length === 0 && file.isAtEnd)
       return { ...plan, file, columns: [], precision: dbPrecision ?? 'ms' };
     const options = withTimeColumns(job.options, columns, file);
@@ -116,20 +121,19 @@ export async function planImport(job: ImportJob, maxRows = Infinity): Promise<Im
         file,
         notes,
         vacantColumns,
+        bindingsByPosition,
       });
     }
     const precision = dbPrecision ?? precisionFor(bindings, options);
     const statements = schema === undefined ? [createStatement(target, bindings)] : [];
     if (target.using !== undefined)
       statements.push(`create table if not exists ${qualifiedName(target)} ${target.using.sql}`);
-    if (dbPrecision === undefined)
-      statements.unshift(
-        `create database if not exists ${quoteName(target.db)} keep ${KEEP_DAYS} precision '${precision}'`,
-      );
     return {
       ...plan,
       file,
       precision,
+      databaseStatement:
+        dbPrecision === undefined ? createDatabaseStatement(target.db, precision) : undefined,
       statements,
       columns: withConverters(bindings, file, {
         options,
@@ -146,6 +150,10 @@ export async function planImport(job: ImportJob, maxRows = Infinity): Promise<Im
     // The rows may be on another sheet.
     throw new ImportError(`${error.message} (${file.selection})`, { cause: error });
   }
+}
+
+function createDatabaseStatement(db: string, precision: Precision): string {
+  return `create database if not exists ${quoteName(db)} keep ${KEEP_DAYS} precision '${precision}'`;
 }
 
 /** Fills in the option `time` if only `time_format` is given. */

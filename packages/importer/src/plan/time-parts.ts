@@ -3,8 +3,15 @@ import { ImportError, shown } from '../import-error.ts';
 import type { CsvRecord } from '../read/record-reader.ts';
 import { parseDate } from '../values/dates.ts';
 import { TimePattern } from '../values/time-pattern.ts';
+import { digitClockOf } from './digit-clock.ts';
 import { fieldOf, partsOf, type FileColumn, type TimeSource } from './file-columns.ts';
-import { MILLISECONDS_NAME, PART_NAMES, clockNaming } from './time-names.ts';
+import {
+  MILLISECONDS_NAME,
+  PART_NAMES,
+  clockNaming,
+  isClockName,
+  isPlainDate,
+} from './time-names.ts';
 
 /** A date, a time of day, and AM or PM or an offset. */
 const MAX_JOINED = 3;
@@ -18,12 +25,13 @@ const EXAMINED_ROWS = 20;
 export function listedTime(
   listed: readonly FileColumn[],
   all: readonly FileColumn[],
+  sample: readonly CsvRecord[],
   pattern: TimePattern | undefined,
 ): TimeSource {
   const milliseconds = listed.slice(1).find(isMilliseconds);
   if (pattern === undefined && milliseconds !== undefined) {
     const rest = listed.filter((column) => column !== milliseconds);
-    return { ...listedTime(rest, all, undefined), milliseconds };
+    return { ...listedTime(rest, all, sample, undefined), milliseconds };
   }
   const [source, ...others] = listed as [FileColumn, ...FileColumn[]];
   if (pattern !== undefined) return { source, others, pattern };
@@ -36,7 +44,9 @@ export function listedTime(
     throw new ImportError(
       `option time: these ${listed.length} columns need a pattern, such as time_format='YYYY MM DD HH24 MI'`,
     );
-  return { source, clock, suffix: suffix ?? halfOfDay(clock ?? source, all) };
+  const clockDigits =
+    clock && source.profile.isDay ? digitClockOf(clock, sample)?.count : undefined;
+  return { source, clock, clockDigits, suffix: suffix ?? halfOfDay(clock ?? source, all) };
 }
 
 /** The columns named year, month, day and so on, if there are at least these three. */
@@ -105,6 +115,7 @@ export function clockOf(date: FileColumn, columns: readonly FileColumn[]): FileC
   // If dates repeat, something else must tell the rows apart.
   const needsClock = date.profile.hasEqualNeighbours;
   return timesOfDay(date, columns).find((column) => {
+    if (belongsElsewhere(column, date, columns)) return false;
     const isNeighbour = distance(column, date) === 1;
     switch (clockNaming(column.heading)) {
       case 'plain':
@@ -119,13 +130,24 @@ export function clockOf(date: FileColumn, columns: readonly FileColumn[]): FileC
   });
 }
 
+/** Whether a clock directly follows another column named `Date`, and so is the time of day of that one. */
+export function belongsElsewhere(
+  clock: FileColumn,
+  date: FileColumn,
+  columns: readonly FileColumn[],
+): boolean {
+  const before = columns.find(({ index }) => index === clock.index - 1);
+  if (before === undefined || before === date) return false;
+  return before.profile.isDay && isPlainDate(before.heading);
+}
+
 /** Points out a column that may be the time of day of a date for which `clockOf` finds none. */
 export function unusedClockNotes(date: FileColumn, columns: readonly FileColumn[]): string[] {
   if (!date.profile.isDay) return [];
   const [byValues] = timesOfDay(date, columns);
   const byName = columns.find(
     ({ index, heading, profile }) =>
-      index === date.index + 1 && !profile.isDate && clockNaming(heading) === 'plain',
+      index === date.index + 1 && !profile.isDate && isClockName(heading),
   );
   const clock = byValues ?? byName;
   if (clock === undefined) return [];
@@ -145,13 +167,14 @@ export function unusedMillisecondNotes(time: TimeSource, columns: readonly FileC
   ];
 }
 
-function isMilliseconds(column: FileColumn): boolean {
+/** Whether a column is named and filled like the milliseconds of a time. */
+export function isMilliseconds(column: FileColumn): boolean {
   const { heading, profile } = column;
   return MILLISECONDS_NAME.test(heading) && hasIntegers(column) && profile.maxBytes <= 3;
 }
 
 /** The columns whose values could complete a date: the nearest first, and of two as near, the later. */
-function timesOfDay(date: FileColumn, columns: readonly FileColumn[]): FileColumn[] {
+export function timesOfDay(date: FileColumn, columns: readonly FileColumn[]): FileColumn[] {
   if (!date.profile.isDay) return [];
   return columns
     .filter(hasTimesOfDay)
@@ -162,7 +185,8 @@ function distance(a: FileColumn, b: FileColumn): number {
   return Math.abs(a.index - b.index);
 }
 
-function isHour(column: FileColumn): boolean {
+/** Whether a column is named and filled like the hour of a date. */
+export function isHour(column: FileColumn): boolean {
   return (
     PART_NAMES.HH24.test(column.heading) && hasIntegers(column) && column.profile.maxBytes <= 2
   );

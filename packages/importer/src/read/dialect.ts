@@ -65,13 +65,15 @@ function recordsOf({ text, isWhole }: TextSample, dialect: Dialect): CsvRecord[]
   return [...reader.push(text), ...(isWhole ? reader.end() : [])];
 }
 
-/** The number of fields that the data rows have, and how much the records of that width look like data. */
+/** The number of fields that the data rows have, and how much the records of that width look like data. `weightOf` scales each record's part in that. */
 export function usualWidth(
   records: readonly CsvRecord[],
   expectedWidth?: number,
+  weightOf: (record: CsvRecord) => number = () => 1,
 ): { readonly width: number; readonly score: number } {
   const scores = new Map<number, number>();
-  for (const { fields, isBroken } of records.slice(0, SCORED_RECORDS)) {
+  for (const record of records.slice(0, SCORED_RECORDS)) {
+    const { fields, isBroken } = record;
     if (isBroken) continue;
     const kinds = fields.map(fieldKind);
     const values = kinds.filter((kind) => kind !== 'text' && kind !== 'empty').length;
@@ -79,7 +81,7 @@ export function usualWidth(
       (fields.length === 1 ? 0.001 : 0.25 + values / fields.length) +
       (kinds.some(isTimeKind) && fields.length > 1 ? 2 : 0) +
       (fields.length === expectedWidth && values > 0 ? 0.5 : 0);
-    scores.set(fields.length, (scores.get(fields.length) ?? 0) + score);
+    scores.set(fields.length, (scores.get(fields.length) ?? 0) + score * weightOf(record));
   }
   let best = { width: 0, score: 0 };
   for (const [width, score] of scores) if (score > best.score) best = { width, score };

@@ -1,6 +1,6 @@
 /** `insert into t file 'x.csv'`: connects the importer to a file, the server and the screen. */
 import { collectRows } from '@tdnode/client';
-import { ErrorCode, TaosError, type Clock, type TimeZone } from '@tdnode/common';
+import { ErrorCode, TaosError, type Clock, type SqlDialect, type TimeZone } from '@tdnode/common';
 import {
   ImportError,
   importCsv,
@@ -25,6 +25,8 @@ export interface ImportContext {
   readonly screen: Screen;
   readonly clock: Clock;
   readonly zone: TimeZone;
+  /** Undefined: the user's dialect, or else the server's. */
+  readonly dialect: SqlDialect | undefined;
   readonly maxSqlBytes: number;
   readonly encoding?: string | undefined;
   readonly isDryRun?: boolean;
@@ -34,7 +36,7 @@ export interface ImportContext {
 /** Enough for many rows of each table in a file of a thousand devices. */
 const WRITE_BYTES = 1 << 20;
 
-/** Imports one file and prints how its times were read, its notes and losses. Throws TaosError if it stopped or any row was refused. */
+/** Imports one file and prints how its times were read, its notes and losses. Throws TaosError if it stopped, or if rows were refused or lost to the choice of the time. */
 export async function importFile(
   source: FileSource,
   context: ImportContext,
@@ -50,6 +52,10 @@ export async function importFile(
     if (summary.refused > 0)
       throw new ImportError(
         `${summary.refused} of ${summary.read} row(s) ${isDryRun ? 'would be' : 'were'} refused`,
+      );
+    if (summary.betterTime?.isUnforeseen === true)
+      throw new ImportError(
+        `${summary.repeated} of ${summary.read} row(s) repeat a time, but differ in ${summary.betterTime.option}; if that is intended, set time='${summary.time!.columns.join()}'`,
       );
     return summary;
   } catch (error) {
@@ -98,13 +104,16 @@ async function currentDatabase(server: Server, database: Database): Promise<stri
   return typeof name === 'string' ? name : server.db;
 }
 
-function databaseOf({ server, signal, maxSqlBytes }: ImportContext): Database {
+function databaseOf({ server, signal, dialect, maxSqlBytes }: ImportContext): Database {
   let takesRows = true;
   const insert = async (sql: string): Promise<{ rows: number; warning?: string | undefined }> => {
     const result = await server.execute(sql, { dialect: 2, signal });
     return { rows: result.kind === 'affected' ? result.rows : 0, warning: result.warning };
   };
   return {
+    async createDatabase(sql) {
+      await server.execute(sql, { dialect, signal });
+    },
     async execute(sql) {
       await server.execute(sql, { dialect: 2, signal });
     },

@@ -65,6 +65,11 @@ test('a file with devices gets tags and types from the preview', async () => {
     ['Nord', 2],
   ]);
   expect(await sql(cluster.first, 'describe files.m')).toContainEqual(['v', 'FLOAT', 4, '']);
+  // The console starts in dialect 3, whose databases take corrected rows.
+  await sql(cluster.first, 'create table files.t (ts timestamp, v int)');
+  await sql(cluster.first, 'insert into files.t values (1704067200000, 1)');
+  await sql(cluster.first, 'insert into files.t values (1704067200000, 2)');
+  expect(await sql(cluster.first, 'select v from files.t')).toEqual([[2]]);
   await sql(cluster.first, 'drop database files');
 });
 
@@ -143,6 +148,7 @@ test("times are read in the session's zone, and other data starts afresh", async
   const countAtNewYear = (table: string) =>
     sql(cluster.first, `select count(*) from zoned.${table} where _c0 = '2021-01-01T00:00:00Z'`);
   expect(await countAtNewYear('imported')).toEqual([[2]]);
+  await sql(cluster.first, 'alter database zoned update 0');
   await write.click();
   await page.getByText('2 rows were discarded').waitFor();
   await page.getByText('Options', { exact: true }).click();
