@@ -27,6 +27,7 @@ import {
 } from '@tdnode/contracts';
 import {
   thresholds,
+  hasOneTablePerGroup,
   mixedSeriesWarning,
   type PlanCache,
   type PlanEnvironment,
@@ -65,7 +66,7 @@ import {
   type Batches,
   type StartPlan,
 } from './select-parts.ts';
-import { mayHaveParts, settleParts, type PartsContext } from './settle-parts.ts';
+import { resultOf, mayHaveParts, settleParts, type PartsContext } from './settle-parts.ts';
 
 /** The dependencies and settings of a SELECT. */
 export interface SelectEnvironment extends MetadataSource {
@@ -178,23 +179,30 @@ function startQuery(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
   const hasChecks = seriesChecks.length > 0 && run.environment.readsExpired !== true;
   const isWarned = (run.seriesWarning ?? plan.warning) !== undefined;
   if (!hasChecks && !isWarned) return startInVgroups(plan, run);
-  return startAfterChecks(plan, hasChecks ? seriesChecks : [], run);
+  return startWithChecks(plan, hasChecks ? seriesChecks : [], run);
 }
 
-/** A warning precedes the rows in most protocols, so the checks come first. */
-async function startAfterChecks(
+/** A warning precedes the rows in most protocols, so the result waits for the checks. */
+async function startWithChecks(
   plan: QueryPlan,
   checks: readonly SeriesCheck[],
   run: SelectRun,
 ): Promise<SelectResult> {
+  const [result] = await Promise.all([startInVgroups(plan, run), runChecks(checks, run)]);
+  if (run.seriesWarning !== undefined) run.environment.change?.warnings.add(run.seriesWarning);
+  return withWarnings(result, [run.seriesWarning, plan.warning]);
+}
+
+async function runChecks(checks: readonly SeriesCheck[], run: SelectRun): Promise<void> {
+  const read: RunForPlanner = async (one) =>
+    readForPlanner(await startAsGiven(one, run), one, run.account);
   for (const check of checks) {
-    if (run.seriesWarning !== undefined) break;
-    const chosen = await withChosenVgroups(check.plan, run, { isShown: false });
-    const warning = await mixedSeriesWarning(check, await startAsGiven(chosen, run));
+    if (run.seriesWarning !== undefined) return;
+    const plan = await withChosenVgroups(check.plan, run, { isShown: false });
+    if (await resultOf(hasOneTablePerGroup({ ...check, plan }), read)) continue;
+    const warning = await mixedSeriesWarning(check, await startAsGiven(plan, run));
     run.seriesWarning ??= warning;
   }
-  if (run.seriesWarning !== undefined) run.environment.change?.warnings.add(run.seriesWarning);
-  return withWarnings(await startInVgroups(plan, run), [run.seriesWarning, plan.warning]);
 }
 
 function startInVgroups(whole: QueryPlan, run: SelectRun): Promise<SelectResult> {

@@ -88,7 +88,8 @@ function isSameQuestion(a: TagQuestion, b: TagQuestion): boolean {
   );
 }
 
-async function resultOf(steps: PlanSteps<TagSpan>, run: RunForPlanner): Promise<TagSpan> {
+/** Runs the plans that some steps ask for. */
+export async function resultOf<T>(steps: PlanSteps<T>, run: RunForPlanner): Promise<T> {
   let step = steps.next();
   while (step.done !== true) step = steps.next(await Promise.all(step.value.map(run)));
   return step.value;

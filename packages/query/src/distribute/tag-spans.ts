@@ -40,6 +40,14 @@ export function* findUsefulSpan(question: TagQuestion, settings: Settings): Plan
   return span === 'vgroup' && question.targets.length === 1 ? 'any' : span;
 }
 
+/** Whether the tables are known to differ in these tags. Without tags, that holds for a single table. */
+export function* areTablesApart(question: TagQuestion, settings: Settings): PlanSteps<boolean> {
+  const tables = yield* countOf('tables', question, settings);
+  if (tables <= 1) return true;
+  if (question.tags.length === 0 || tables > MAX_COMPARED_TABLES.value) return false;
+  return (yield* findSpan(question, settings)) === 'table';
+}
+
 /** The span as it is now, or `any` if the tables are too many. */
 export function* findSpan(question: TagQuestion, settings: Settings): PlanSteps<TagSpan> {
   const { targets } = question;
