@@ -27,7 +27,7 @@ function setting<Holder>(
 
 /** The setting of one threshold. */
 export function thresholdAt(name: keyof typeof thresholds, value: number): Setting {
-  return setting(name, thresholds[name], 'value', value);
+  return setting(name, new Map(Object.entries(thresholds)).get(name)!, 'value', value);
 }
 
 const allAt = (end: 'least' | 'greatest'): Setting[] =>
@@ -56,8 +56,13 @@ export function watchSubjects(): Set<string> {
   const watch = <Holder>(subject: string, holder: Holder, key: keyof Holder): void => {
     let value = holder[key];
     Object.defineProperty(holder, key, {
-      get: () => (consulted.add(subject), value),
-      set: (next: typeof value) => (value = next),
+      get() {
+        consulted.add(subject);
+        return value;
+      },
+      set(next: typeof value) {
+        value = next;
+      },
     });
   };
   for (const [name, one] of Object.entries(thresholds)) watch(name, one, 'value');

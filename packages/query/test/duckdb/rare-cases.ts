@@ -32,8 +32,9 @@ export const RARE_CASES: readonly FixedCase[] = [
   fixed(['text', 'inexact'], 'select tbname, median(d) from sl group by tbname'),
   fixed(['text', 'inexact'], 'select tbname, median(d) from sa group by tbname'),
   fixed(
-    ['int'],
-    'select sum(n) from (select count(distinct s) n, median(d) from sl group by ts, tbname, u)',
+    ['text', 'time', 'inexact'],
+    'select tbname, _wstart, var_samp(d) from sl partition by tbname interval(1m)',
+    `select tbname, ${bucket(60)}, var_samp(d) from sl group by all`,
   ),
   ...['sa', 'sl'].map((table) =>
     fixed(

@@ -39,10 +39,15 @@ interface Base {
 }
 
 const USUAL: Base = { name: 'usual', settings: [], memoryBytes: 64 * MIB };
-/** Only merge threads spill, and tags are compared with the rows only from a number of tables on. */
+/** Its settings let so few rows take the paths of many: a merge thread, which can spill, and states in pieces. */
 const LITTLE_MEMORY: Base = {
   name: 'little memory',
-  settings: [thresholdAt('MAX_LOCAL_INPUTS', 0), thresholdAt('FEW_COMPARED_TABLES', 0)],
+  settings: [
+    thresholdAt('MAX_LOCAL_INPUTS', 0),
+    thresholdAt('FEW_COMPARED_TABLES', 0),
+    thresholdAt('MAX_OWN_SLOTS', 16),
+    thresholdAt('SLOTS_PER_CHECK', 16),
+  ],
   memoryBytes: 2 * MIB,
 };
 const BASES: readonly Base[] = [
