@@ -14,7 +14,7 @@ import type { BindContext, BoundQuery } from './context.ts';
 import type { Demand } from './demand.ts';
 import { bindSource, relationOf, withPresence, type Relation } from './from.ts';
 import { bindJoinCondition, usingColumns } from './join-condition.ts';
-import { isPerRow, joinPerRow } from './lateral.ts';
+import { isPerRow, joinPerRow, withLatestValues } from './lateral.ts';
 import { Scope, type UsingColumn } from './scope.ts';
 import { areInnerJoins, both, columnNamed } from './syntax.ts';
 import { bindTimeJoin } from './time-join.ts';
@@ -95,7 +95,7 @@ class JoinTree {
 
   #lateral(at: number, left: Scope): Operand {
     const item = this.#select.from[at] as FromSelect;
-    const query = this.#context.bindQuery(item.select, left);
+    const query = withLatestValues(this.#context.bindQuery(item.select, left));
     const relation = relationOf(item, query, true);
     if (query.correlation.length === 0 && !isPerRow(query)) return this.#counted(relation);
     if (isCounted(relation, this.#select))

@@ -1,17 +1,18 @@
 /**
- * Lateral subqueries that are evaluated for each left row. Most need none of this: one that is tied
- * to the left side by equalities has its limit or its groups per key, and is joined on those keys.
+ * Lateral subqueries. One that is tied to the left side by equalities has its limit or its groups per
+ * key, and is simply joined on those keys. The others are evaluated for each left row.
  */
 import { invalidOperation } from '@tdnode/common';
-import type { Expr, Exprs, Named } from '../logical/expr.ts';
+import { conjunctsOf, type Expr, type Exprs, type Named } from '../logical/expr.ts';
 import { filtered, joined, type LimitNode, type LogicalNode } from '../logical/nodes.ts';
-import { fieldsOf } from '../logical/properties.ts';
+import { fieldOfScan, fieldsOf, isPerTable } from '../logical/properties.ts';
+import { MAX_NEAREST_ROWS } from '../tuning/thresholds.ts';
 import { comparisonsIn } from './asof-direction.ts';
 import type { BindContext, BoundQuery } from './context.ts';
 import { dependentRows, onlyIf, unsupportedCorrelation } from './dependent-join.ts';
 import type { DependentRows } from './dependent-join.ts';
 import { bindJoinCondition, type WrittenJoin } from './join-condition.ts';
-import { joinNear, MAX_MATCHES } from './time-join.ts';
+import { joinNear } from './time-join.ts';
 
 /** The rows of the subquery beside each left row, and its columns as expressions over them. */
 interface RowsOfLateral extends DependentRows {
@@ -23,7 +24,28 @@ export function isPerRow({ onlyRow, afterJoin, isDependent }: BoundQuery): boole
   return (onlyRow ?? afterJoin) !== undefined || isDependent === true;
 }
 
-/** The inner or left join of such a subquery. Throws TaosError. */
+/**
+ * States `order by ts desc limit 1` of whole tables as `distinct on` does, by sorting by the keys
+ * first. The vnodes then answer from their latest values. Any other subquery is returned as it is.
+ */
+export function withLatestValues(query: BoundQuery): BoundQuery {
+  const { node } = query;
+  if (node.kind !== 'project' || node.input.kind !== 'limit') return query;
+  const limit = node.input;
+  const { input: sort, keys, rows } = limit;
+  if (sort.kind !== 'sort' || keys.length === 0 || rows.limit !== 1 || rows.offset > 0)
+    return query;
+  const filter = sort.input.kind === 'filter' ? sort.input : undefined;
+  const scan = filter?.input ?? sort.input;
+  if (scan.kind !== 'scan' || sort.keys.at(-1)!.expr !== fieldOfScan(scan, 'time')) return query;
+  // With a condition on rows, reading each table from its end finds the row sooner.
+  if (![...keys, ...conjunctsOf(filter?.condition)].every((one) => isPerTable(scan, one)))
+    return query;
+  const byKeys = [...keys.map((expr) => ({ expr, descending: false })), ...sort.keys];
+  return { ...query, node: { ...node, input: { ...limit, input: { ...sort, keys: byKeys } } } };
+}
+
+/** The inner or left join of a subquery that `isPerRow`. Throws TaosError. */
 export function joinPerRow(
   left: LogicalNode,
   query: BoundQuery,
@@ -95,7 +117,7 @@ function nearestRows(
   conditions: readonly Expr[],
   exprs: Exprs,
 ): DependentRows | undefined {
-  if (sort.kind !== 'sort' || offset > 0 || limit > MAX_MATCHES) return undefined;
+  if (sort.kind !== 'sort' || offset > 0 || limit > MAX_NEAREST_ROWS.value) return undefined;
   const key = sort.keys.at(-1)!;
   // The comparison excludes NULL, so its place in the order does not matter.
   const isNull = exprs.call('is null', [key.expr]);

@@ -15,7 +15,7 @@ import type { Relation } from './from.ts';
 import { intervalTicks } from './constant.ts';
 
 /** The most matches that `jlimit` may ask for, as in TDengine. */
-export const MAX_MATCHES = 1024;
+const MAX_MATCHES = 1024;
 
 /** `left` is the side whose rows look for matches. Throws TaosError. */
 export function bindTimeJoin(

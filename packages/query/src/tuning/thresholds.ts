@@ -18,6 +18,8 @@ const TINY_SHARE = 2 ** -40;
 export const MAX_SUBQUERY_ROWS = new Threshold(1024, 0, 1_000_000);
 /** The most values of a subquery that are compared one by one, where `in` does not apply. */
 export const MAX_COMPARED_VALUES = new Threshold(8, 0, Infinity);
+/** A lateral subquery for the rows nearest to a time becomes an asof join up to this limit. */
+export const MAX_NEAREST_ROWS = new Threshold(1024, 0, 65_536);
 /** Joins of smaller inputs are fast enough without being arranged by size. */
 export const LARGE_JOIN_ROWS = new Threshold(32_768, 0, Infinity);
 /** With little memory, an input is large from one row per this many bytes of the budget. */

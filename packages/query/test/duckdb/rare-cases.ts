@@ -36,6 +36,10 @@ export const RARE_CASES: readonly FixedCase[] = [
     'select tbname, _wstart, var_samp(d) from sl partition by tbname interval(1m)',
     `select tbname, ${bucket(60)}, var_samp(d) from sl group by all`,
   ),
+  fixed(
+    ['time', 'time'],
+    'select e.ts, l.t from na e, lateral (select ts t from sb where ts < e.ts order by ts desc limit 2) l',
+  ),
   ...['sa', 'sl'].map((table) =>
     fixed(
       ['text', 'time', 'int'],
