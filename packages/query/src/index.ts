@@ -17,7 +17,7 @@ export { spellingsOf } from './dialect/dialect-2-conditions.ts';
 export { isMixedSeriesRefusal } from './dialect/dialect-2.ts';
 export { PlanCache } from './plan/plan-cache.ts';
 export { describeInSteps, planInSteps, planSelect } from './plan/plan-select.ts';
-export { hasOneTablePerGroup, mixedSeriesWarning } from './plan/series-checks.ts';
+export { mixedSeriesWarning } from './plan/series-checks.ts';
 export type { ResultRows } from './plan/plan-steps.ts';
 export type {
   ListedColumn,
@@ -42,6 +42,7 @@ export { distribute, hasWorkToMove, type DistributedPlan } from './distribute/di
 export {
   findSpan,
   findUsefulSpan,
+  hasOneTablePerGroup,
   type TagQuestion,
   type TagSpan,
 } from './distribute/tag-spans.ts';

@@ -7,7 +7,7 @@ import {
   type SqlDialect,
 } from '@tdnode/common';
 import type { StreamProgress, VnodeService } from '@tdnode/contracts';
-import { Coordinator, type CoordinatorOptions, type SelectEnvironment } from '@tdnode/coordinator';
+import type { Coordinator, CoordinatorOptions, SelectEnvironment } from '@tdnode/coordinator';
 import type { Settings } from '@tdnode/launch';
 import { LineParser, timeUnitOf } from '@tdnode/protocols';
 import { MemoryFileSystem, type ManualClock, type Condition } from '@tdnode/testkit';
@@ -68,7 +68,7 @@ export class DirectServer {
 
   /** Another coordinator of this server, with its own caches, as an HTTP worker has. */
   newCoordinator(options: Partial<CoordinatorOptions> = {}): Coordinator {
-    return new Coordinator({ ...this.dnode.core.coordinatorOptions, ...options });
+    return this.dnode.newCoordinator(options);
   }
 
   /** Runs a statement and returns its rows. */

@@ -6,6 +6,7 @@ import {
   type Clock,
   type LoadedConfig,
 } from '@tdnode/common';
+import { Coordinator, type CoordinatorOptions } from '@tdnode/coordinator';
 import { PortOffset, configText, type Settings } from '@tdnode/launch';
 import { openServer, startupMessage, type Core, type Server } from '@tdnode/server';
 import { MemoryFileSystem, ServerClient, until } from '@tdnode/testkit';
@@ -64,6 +65,11 @@ export class LocalDnode extends ServerClient {
   get core(): Core {
     assert(this.#run !== undefined, 'the dnode is running');
     return this.#run.server.core;
+  }
+
+  /** Another coordinator of this dnode, with its own caches, as an HTTP worker has. */
+  newCoordinator(options: Partial<CoordinatorOptions> = {}): Coordinator {
+    return new Coordinator({ ...this.core.coordinatorOptions, ...options });
   }
 
   /** Changes taos.cfg. The next start reads it, and `reload` its brokers and targets. */

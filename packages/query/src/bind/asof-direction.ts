@@ -2,19 +2,11 @@
  * Which right row is the nearest in an asof join. Its conditions say so, or else it is the latest
  * one at or before the left row.
  */
-import { invalidOperation, SqlType, ticksOfStored, ticksPerSecond } from '@tdnode/common';
-import { comparisonInTicks, lengthInTicks } from '../logical/differences.ts';
+import { invalidOperation, SqlType } from '@tdnode/common';
 import { fieldsIn, readsOnly, type Expr, type Exprs, type Field } from '../logical/expr.ts';
 import { MIRRORED } from '../logical/ranges.ts';
-import { splitByTime } from '../logical/time-range.ts';
-import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import type { AsofOperator } from '../types/time-match.ts';
-
-/** A time of each side of a join. */
-interface Times {
-  readonly left: Expr;
-  readonly right: Expr;
-}
+import { reachOf, type Times } from './time-reach.ts';
 
 /** A comparison of a left and a right time, as `left op right`. */
 export interface TimeComparison extends Times {
@@ -22,17 +14,6 @@ export interface TimeComparison extends Times {
   readonly condition: Expr | undefined;
   readonly op: AsofOperator;
 }
-
-/**
- * The right rows that a condition allows: only earlier ones, only later ones, all up to a fixed age,
- * or those of the same time. `unknown` stands for all else.
- */
-type Reach = 'earlier' | 'later' | 'age' | 'same' | 'unknown';
-
-/** Two left times at which a condition is solved. No unit of the calendar begins at either. */
-const SAMPLE_SECONDS = [Date.UTC(2001, 1, 7, 10, 17, 23), Date.UTC(2019, 6, 20, 21, 43, 52)].map(
-  (ms) => BigInt(ms / 1000),
-);
 
 /**
  * The comparison that says which rows are the nearest, whatever the order of the conditions: an
@@ -47,7 +28,11 @@ export function nearestBy(
   exprs: Exprs,
 ): TimeComparison | undefined {
   const written = comparisonsIn(conditions, rightFields);
-  const implied = conditions
+  // Nothing outranks this, so the other conditions need not be probed.
+  const isDecided = written.some(
+    ({ left, right, op }) => op !== '=' && tableTimes.includes(left) && tableTimes.includes(right),
+  );
+  const implied = (isDecided ? [] : conditions)
     .filter((one) => !written.some(({ condition }) => condition === one))
     .flatMap((one) => impliedBy(one, rightFields, exprs) ?? []);
   // An equality of other timestamps, such as two dates of installation, is a key like any other.
@@ -83,7 +68,7 @@ export function requireBackwards(conditions: readonly Expr[], times: Times, expr
   const isKey = (one: Expr): boolean =>
     one.kind === 'call' && (one.name === '=' || one.name === '<>') && !one.args.some(readsBoth);
   for (const condition of conditions.filter((one) => readsBoth(one) && !isKey(one))) {
-    const reach = fieldsIn([condition]).length === 2 ? reachOf(condition, times, exprs) : 'unknown';
+    const reach = reachOf(condition, times, exprs);
     if (reach !== 'age' && reach !== 'same') throw ambiguousDirection();
   }
 }
@@ -116,67 +101,20 @@ export function comparisonsIn(
   });
 }
 
-/** The direction that a condition such as `b.ts - a.ts >= 0` gives, if it reads only a time of each side. */
+/** The direction that a condition such as `b.ts - a.ts >= 0` gives, if it reads one time of each side. */
 function impliedBy(
   condition: Expr,
   rightFields: ReadonlySet<Field>,
   exprs: Exprs,
 ): TimeComparison | undefined {
-  const fields = fieldsIn([condition]);
-  if (fields.length !== 2 || fields.some(({ type }) => type !== SqlType.TIMESTAMP))
-    return undefined;
+  const fields = fieldsIn([condition]).filter(({ type }) => type === SqlType.TIMESTAMP);
+  if (fields.length !== 2) return undefined;
   const left = fields.find((field) => !rightFields.has(field));
   const right = fields.find((field) => rightFields.has(field));
   if (left === undefined || right === undefined) return undefined;
   const reach = reachOf(condition, { left, right }, exprs);
   if (reach !== 'earlier' && reach !== 'later') return undefined;
   return { condition: undefined, left, right, op: reach === 'earlier' ? '>=' : '<=' };
-}
-
-/**
- * Solves a condition for the right time, with samples in place of the left one. The lower bound is
- * taken at the start of a second and the upper one at its end, so that a comparison of whole seconds
- * has a direction too.
- */
-function reachOf(condition: Expr, times: Times, exprs: Exprs): Reach {
-  const perSecond = BigInt(ticksPerSecond(exprs.precision));
-  const inTicks = exprs.mapper((part) =>
-    part.kind === 'call'
-      ? (comparisonInTicks(part, exprs) ?? lengthInTicks(part, exprs))
-      : undefined,
-  )(condition);
-  const samples = SAMPLE_SECONDS.map((second) => {
-    const atStart = distancesAt(second * perSecond, inTicks, times, exprs);
-    const atEnd = distancesAt((second + 1n) * perSecond - 1n, inTicks, times, exprs);
-    return { least: atStart.least, greatest: atEnd.greatest, isExact: atStart.isExact };
-  });
-  const isLater = samples.every(({ least }) => least >= 0);
-  const isEarlier = samples.every(({ greatest }) => greatest <= 0);
-  if (isLater && isEarlier) return 'same';
-  if (isLater || isEarlier) return isLater ? 'later' : 'earlier';
-  const isAge = samples.every(
-    ({ least, greatest, isExact }) =>
-      isExact && greatest === Infinity && least === samples[0]!.least,
-  );
-  return isAge ? 'age' : 'unknown';
-}
-
-/** The bounds that a condition sets to `right - left` in ticks, if the left time is `ticks`. */
-function distancesAt(
-  ticks: bigint,
-  condition: Expr,
-  { left, right }: Times,
-  exprs: Exprs,
-): { readonly least: number; readonly greatest: number; readonly isExact: boolean } {
-  const isWide = exprs.precision === 'ns';
-  const sample = exprs.constant(isWide ? ticks : Number(ticks), left);
-  const ofRight = exprs.mapper((part) => (part === left ? sample : undefined))(condition);
-  const { from, to, rest } = splitByTime([ofRight], [right], exprs);
-  const distanceTo = (time: number): number => {
-    if (time === MIN_TIME || time === MAX_TIME) return time === MIN_TIME ? -Infinity : Infinity;
-    return Number((isWide ? ticksOfStored(time) : BigInt(time)) - ticks);
-  };
-  return { least: distanceTo(from), greatest: distanceTo(to), isExact: rest.length === 0 };
 }
 
 /** Whether a comparison, such as `b.ts <= a.ts - 1h`, allows only earlier rows or only later ones. */

@@ -22,6 +22,8 @@ export interface BindContext {
   /** Undefined if the plan only describes the result, and will not run. */
   readonly subqueryValues: SubqueryValues | undefined;
   readonly sources: Sources;
+  /** The scopes of the selects around the subquery that is being bound. */
+  readonly enclosing: readonly Scope[];
   /** Binds a subquery. Its `where` and its items may use the names of `outer`, and its stars stand for `ofStars`. */
   readonly bindQuery: (select: SelectStatement, outer?: Scope, ofStars?: Demand) => BoundQuery;
 }

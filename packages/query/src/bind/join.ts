@@ -13,9 +13,9 @@ import { joined } from '../logical/nodes.ts';
 import type { BindContext, BoundQuery } from './context.ts';
 import type { Demand } from './demand.ts';
 import { bindSource, relationOf, withPresence, type Relation } from './from.ts';
-import { bindJoinCondition, usingColumns } from './join-condition.ts';
+import { bindJoinCondition, usingColumns, type WrittenJoin } from './join-condition.ts';
 import { isPerRow, joinPerRow, withLatestValues } from './lateral.ts';
-import { Scope, type UsingColumn } from './scope.ts';
+import { Scope } from './scope.ts';
 import { areInnerJoins, both, columnNamed } from './syntax.ts';
 import { bindTimeJoin } from './time-join.ts';
 
@@ -83,7 +83,8 @@ class JoinTree {
       const using = usingColumns(clause, [sinceComma, left.scope], right.scope, context);
       if (this.#areInner && clause.on !== undefined) this.on = both(this.on, clause.on);
       const own = this.#areInner ? { ...clause, on: undefined } : clause;
-      left = bindJoin(left, right, own, using, context);
+      const scope = Scope.ofJoin(left.scope, right.scope, using, sinceComma);
+      left = bindJoin(left, right, { clause: own, using, scope }, context);
       sinceComma =
         written === undefined
           ? right.scope
@@ -178,10 +179,10 @@ const CROSS: JoinClause = {
 function bindJoin(
   left: Relation,
   right: Operand,
-  clause: JoinClause,
-  using: readonly UsingColumn[],
+  written: WrittenJoin,
   context: BindContext,
 ): Relation {
+  const { clause, scope } = written;
   const { exprs } = context;
   const { side, mode } = clause;
   const { correlated } = right;
@@ -197,10 +198,9 @@ function bindJoin(
       'invalid expression',
       `a lateral subquery cannot use the left side of ${isOfTime ? mode : side} joins`,
     );
-  const scope = Scope.ofJoin(left.scope, right.scope, using);
   if (correlated !== undefined && isPerRow(correlated))
-    return { node: joinPerRow(left.node, correlated, { clause, using, scope }, context), scope };
-  const bound = bindJoinCondition(left, right, { clause, using, scope }, context);
+    return { node: joinPerRow(left.node, correlated, written, context), scope };
+  const bound = bindJoinCondition(left, right, written, context);
   const conditions = [...(correlated?.correlation ?? []), ...bound.conditions];
   // A right join is a left join with the inputs swapped.
   const [kept, other] = side === 'right' ? [bound.right, bound.left] : [bound.left, bound.right];

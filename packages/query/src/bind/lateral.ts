@@ -58,8 +58,12 @@ export function joinPerRow(
   const { join, isMatched, outputs } = rowsOf(query, isLeft, exprs);
   const rows =
     isLeft || isMatched === undefined ? join(left) : filtered(join(left), [isMatched], exprs);
+  const ofLeft = new Set<Expr>(fieldsOf(left));
+  // The join has made the subquery's own fields NULL, and only a plain field remains a time.
+  const isPadded = (expr: Expr): boolean =>
+    query.onlyRow === undefined && expr.kind === 'field' && !ofLeft.has(expr);
   const valueOf = (expr: Expr): Expr =>
-    isLeft && isMatched !== undefined ? onlyIf(isMatched, expr, exprs) : expr;
+    isLeft && isMatched !== undefined && !isPadded(expr) ? onlyIf(isMatched, expr, exprs) : expr;
   const node: LogicalNode = {
     kind: 'project',
     input: rows,
@@ -129,7 +133,7 @@ function nearestRows(
   if (nearest === undefined || key.expr.kind !== 'field') return undefined;
   const near = { type: 'left', nearest, window: undefined, conditions, limit } as const;
   return {
-    join: (left) => joinNear(left, sort.input, near, exprs),
+    join: (left) => ({ ...joinNear(left, sort.input, near, exprs), keepsRightTime: true }),
     isMatched: exprs.isNotNull(key.expr),
   };
 }

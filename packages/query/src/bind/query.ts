@@ -50,6 +50,7 @@ export function bindContext(
 ): BindContext {
   const dialect = dialects[environment.dialect];
   const corrections = environment.isCorrection === true ? dialect.inCorrections : undefined;
+  const enclosing: Scope[] = [];
   const context: BindContext = {
     environment,
     exprs: new Exprs(environment.precision, environment.timeZone.name, environment.featureLevel),
@@ -57,10 +58,17 @@ export function bindContext(
     reuse,
     subqueryValues,
     sources: new SourceQueries(environment),
-    bindQuery: (select, outer, ofStars) =>
-      inContextOf(select, context, dialects, (own) =>
-        finished(bindInSteps(select, own, outer, ofStars)),
-      ),
+    enclosing,
+    bindQuery(select, outer, ofStars) {
+      if (outer !== undefined) enclosing.push(outer);
+      try {
+        return inContextOf(select, context, dialects, (own) =>
+          finished(bindInSteps(select, own, outer, ofStars)),
+        );
+      } finally {
+        if (outer !== undefined) enclosing.pop();
+      }
+    },
   };
   if (corrections === undefined) return context;
   return { ...context, ofResults: { ...context, dialect: corrections.values } };

@@ -63,6 +63,8 @@ export class Scope {
   readonly table: PlanTable | undefined;
   /** Of a subquery: the names of the enclosing select, which `find` and `resolve` do not search. */
   outer: Scope | undefined;
+  /** Those of all enclosing selects, for the error about a name that is out of reach. */
+  enclosing: readonly Scope[] = [];
   /**
    * The columns that `join … using` has merged. They hide the members' columns of the same name,
    * unless those are qualified.
@@ -81,17 +83,23 @@ export class Scope {
     if (table !== undefined) this.#time = this.times[0];
   }
 
-  /** The names of both sides of a join. In `*`, the columns of `using` come first, and once. */
-  static ofJoin(left: Scope, right: Scope, using: readonly UsingColumn[]): Scope {
+  /**
+   * The names of both sides of a join. In `*`, the columns of `using` come once, and before the others
+   * of `operand`: the part of the left side that follows its last comma.
+   */
+  static ofJoin(left: Scope, right: Scope, using: readonly UsingColumn[], operand = left): Scope {
     const members = [...left.members, ...right.members];
     if (using.length + left.#merged.length + right.#merged.length === 0) return new Scope(members);
     const own = using.map(({ merged }) => merged);
     const replaced = new Set(using.flatMap((one) => [one.left, one.right]));
     const isKept = (column: ScopeColumn): boolean => !replaced.has(column);
-    const stars = [left, right].flatMap((side) => side.star(undefined) ?? []);
+    const starOf = (scope: Scope): readonly ScopeColumn[] => scope.star(undefined) ?? [];
+    const beforeComma = Math.max(0, starOf(left).length - starOf(operand).length);
+    const before = starOf(left).slice(0, beforeComma);
+    const after = [...starOf(left).slice(beforeComma), ...starOf(right)];
     return new Scope(members, undefined, {
       merged: [...own, ...[...left.#merged, ...right.#merged].filter(isKept)],
-      star: [...own, ...stars.filter(isKept)],
+      star: [...before.filter(isKept), ...own, ...after.filter(isKept)],
     });
   }
 
@@ -159,12 +167,12 @@ export class Scope {
         `several tables have a column ${name}: write table.${name}`,
         reference.start,
       ).withCode3(ErrorCode3.PAR_AMBIGUOUS_COLUMN);
-    if (this.outer?.has(reference) === true)
+    if (this.enclosing.some((scope) => scope.has(reference)))
       throw invalidOperation(
         reason,
-        `a subquery can use the outer column ${name} only in where and in its select list, outside aggregates`,
+        `a subquery can use the outer column ${name} in its where and its select list, but not in an aggregate, a union or a further subquery`,
         reference.start,
-      );
+      ).withCode3(ErrorCode3.PAR_INVALID_COLUMN);
     if (!this.hasDatabaseOf(reference))
       throw invalidOperation(reason, `${reference.db}.${table} is not in the from clause`);
     if (table !== undefined && this.star(table) === undefined)

@@ -63,6 +63,7 @@ export function bindSelect(
   const from = bindFrom(branch, context, demandOf(branch, ofStars));
   const { scope } = from;
   scope.outer = outer;
+  scope.enclosing = context.enclosing;
   const { select, axis } = explicitOver(from, branch, context, outer !== undefined, ofStars);
   const binder = new SelectBinder(select, scope, context);
   const query = bindStages({ select, from, binder, context }, axis);
@@ -208,7 +209,11 @@ function correlationOf(
   { select, from, binder, context }: SelectParts,
 ): Correlation {
   if (where.correlated.length === 0) return { keys: [], kept: [], conditions: [] };
-  if (binder.added?.isEmpty === false) throw unsupportedCorrelation();
+  if (binder.added?.isEmpty === false)
+    throw invalidOperation(
+      'invalid expression',
+      'a subquery that fills gaps or generates a series cannot use outer columns',
+    );
   const isLimited =
     (select.limit ?? select.slimit ?? select.groupLimit ?? select.distinctOn) !== undefined;
   if (binder.aggregation === undefined && binder.windows.isEmpty && !isLimited) {

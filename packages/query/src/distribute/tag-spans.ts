@@ -2,7 +2,13 @@
 import { SqlType, ticksPerSecond } from '@tdnode/common';
 import { NO_INPUT, type Condition, type Fragment, type GroupKey } from '@tdnode/contracts';
 import { KeyTable } from '../operators/key-table.ts';
-import type { AggregateMerge, Gather, PlanTarget, QueryPlan } from '../physical/nodes.ts';
+import type {
+  AggregateMerge,
+  Gather,
+  PlanTarget,
+  QueryPlan,
+  SeriesCheck,
+} from '../physical/nodes.ts';
 import type { PlanSteps } from '../plan/plan-steps.ts';
 import { ALL_TIME } from '../logical/ranges.ts';
 import {
@@ -40,12 +46,17 @@ export function* findUsefulSpan(question: TagQuestion, settings: Settings): Plan
   return span === 'vgroup' && question.targets.length === 1 ? 'any' : span;
 }
 
-/** Whether the tables are known to differ in these tags. Without tags, that holds for a single table. */
-export function* areTablesApart(question: TagQuestion, settings: Settings): PlanSteps<boolean> {
-  const tables = yield* countOf('tables', question, settings);
+/** Whether tags alone show that each group has one table at most. That costs far less than the check's plan. */
+export function* hasOneTablePerGroup({ plan }: SeriesCheck): PlanSteps<boolean> {
+  const { root } = plan;
+  if (root.kind !== 'gather' || root.merge.kind !== 'aggregate') return false;
+  if (root.targets.length === 0) return true;
+  const tags = root.merge.shape.groupBy.filter((key) => key.kind === 'tag');
+  const question = { table: root.table, targets: root.targets, tags };
+  const tables = yield* countOf('tables', question, plan);
   if (tables <= 1) return true;
-  if (question.tags.length === 0 || tables > MAX_COMPARED_TABLES.value) return false;
-  return (yield* findSpan(question, settings)) === 'table';
+  if (tags.length === 0 || tables > MAX_COMPARED_TABLES.value) return false;
+  return (yield* findSpan(question, plan)) === 'table';
 }
 
 /** The span as it is now, or `any` if the tables are too many. */

@@ -205,6 +205,8 @@ export interface JoinNode {
   readonly near:
     | { readonly left: Expr; readonly right: Expr; readonly match: TimeMatch }
     | undefined;
+  /** With `near`: the right rows keep their own time, instead of counting as values at the left one. */
+  readonly keepsRightTime?: true;
   /** The most matches of one left row. */
   readonly limit: number | undefined;
   /** `mark`: whether the left row has a match; with `test`, the three-valued `or` of that over its matches. */

@@ -135,10 +135,10 @@ function ofProjection(node: ProjectNode, exprs: Exprs): readonly TimeAxis[] {
 }
 
 function ofJoin(node: JoinNode, exprs: Exprs): readonly TimeAxis[] {
-  const { type, near, limit, condition } = node;
+  const { type, near, keepsRightTime = false, limit, condition } = node;
   const own = timeAxesOf(node.left, exprs);
   if (type === 'mark' || type === 'single') return own;
-  if (near !== undefined) {
+  if (near !== undefined && !keepsRightTime) {
     // The right rows count as values at the time of their left row.
     const [driving = own[0]] = axesReadBy([near.left], own);
     const fields = new Set([...(driving?.fields ?? []), ...fieldsOf(node.right)]);
@@ -147,10 +147,11 @@ function ofJoin(node: JoinNode, exprs: Exprs): readonly TimeAxis[] {
       : own.map((axis) => (axis === driving ? { ...axis, fields } : axis));
   }
   const left = own.map((axis) => ({ ...axis, isOptional: axis.isOptional || type === 'full' }));
+  const onlyFilters = type === 'anti' || (limit !== undefined && !keepsRightTime);
   const right = timeAxesOf(node.right, exprs).map((axis) => ({
     ...axis,
     isOptional: axis.isOptional || type !== 'inner',
-    ...((type === 'anti' || limit !== undefined) && { isLookUp: true, onlyFilters: true as const }),
+    ...(onlyFilters && { isLookUp: true, onlyFilters: true as const }),
   }));
   const rightFields = new Set<Expr>(fieldsOf(node.right));
   const isAcross = (one: Expr): boolean =>

@@ -3,7 +3,6 @@
  * a group may have several, a plan of its own counts the values of each, so that the select can warn.
  */
 import type { Batch } from '@tdnode/common';
-import { areTablesApart } from '../distribute/tag-spans.ts';
 import { valueOf } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
 import { conjunctsOf, newField, type Expr, type Exprs } from '../logical/expr.ts';
@@ -14,7 +13,6 @@ import { KeyTable, NO_GROUP } from '../operators/key-table.ts';
 import { isSameRow } from '../operators/vectors.ts';
 import type { QueryPlan, SeriesCheck } from '../physical/nodes.ts';
 import { BIGINT } from '../scalar/value-types.ts';
-import type { PlanSteps } from './plan-steps.ts';
 
 /** The calls of one node that merge the rows of each group by time. */
 interface MergingCalls {
@@ -93,15 +91,6 @@ function readsNamedTable(node: LogicalNode): boolean {
       test.args.some(isName) &&
       test.args.some(({ kind }) => kind === 'constant'),
   );
-}
-
-/** Whether tags alone show that each group has one table at most. That costs far less than the check's plan. */
-export function* hasOneTablePerGroup({ plan }: SeriesCheck): PlanSteps<boolean> {
-  const { root } = plan;
-  if (root.kind !== 'gather' || root.merge.kind !== 'aggregate') return false;
-  if (root.targets.length === 0) return true;
-  const tags = root.merge.shape.groupBy.filter((key) => key.kind === 'tag');
-  return yield* areTablesApart({ table: root.table, targets: root.targets, tags }, plan);
 }
 
 /** Reads the result of a check's plan, up to the first group in which a call has several series. */

@@ -7,7 +7,8 @@ import { isIntegral } from '../functions/types.ts';
 import { conjunctsOf, isVolatile } from '../logical/expr.ts';
 import type { Call, Expr, Exprs, Field } from '../logical/expr.ts';
 import { filtered, isUnlimited } from '../logical/nodes.ts';
-import type { FilterNode, LogicalNode } from '../logical/nodes.ts';
+import type { FilterNode, LimitNode, LogicalNode } from '../logical/nodes.ts';
+import { fieldsOf } from '../logical/properties.ts';
 import { MIRRORED } from '../logical/ranges.ts';
 import { isTag } from '../logical/time-axes.ts';
 import { canCopy } from './lift-projection.ts';
@@ -80,7 +81,7 @@ export const pushFilter: Rule = (node, exprs) => {
     case 'limit':
       // Whole groups are left out, which changes nothing for the others unless groups are counted.
       if (!isUnlimited(input.groups)) return undefined;
-      return belowKeys(node, input.keys, exprs, (pushed) => ({
+      return belowKeys(node, [...input.keys, ...determinedByKeys(input)], exprs, (pushed) => ({
         ...input,
         input: filtered(input.input, pushed, exprs),
       }));
@@ -88,6 +89,14 @@ export const pushFilter: Rule = (node, exprs) => {
       return undefined;
   }
 };
+
+/** A limit for each left row of a join keeps or drops all fields of that row together. */
+function determinedByKeys({ input, keys }: LimitNode): readonly Expr[] {
+  let join = input;
+  while (join.kind === 'sort' || join.kind === 'filter') join = join.input;
+  if (join.kind !== 'join' || join.rowNumber === undefined) return [];
+  return keys.includes(join.rowNumber) ? fieldsOf(join.left) : [];
+}
 
 /**
  * Returns a function that restates a condition on the fields of a set operation for one input. A

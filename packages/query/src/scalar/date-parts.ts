@@ -1,12 +1,5 @@
 /** `date_part` and its short forms such as `hour`: one field of a time, by the clock of the evaluation's zone. */
-import {
-  civilDay,
-  civilFromDays,
-  civilMonth,
-  isTextType,
-  MS_PER_DAY,
-  SqlType,
-} from '@tdnode/common';
+import { civilDay, civilFromDays, civilMonth, isTextType, MS_PER_DAY } from '@tdnode/common';
 import type { TagValue, Vector } from '@tdnode/common';
 import {
   dayOfWeek,
@@ -148,12 +141,8 @@ const datePart: ScalarFunction = {
   arity: [2, 2],
   roles: ['value', 'time'],
   strictIn: 'all',
-  trend([unit, time]) {
-    if (unit!.value === undefined) return 'repeating';
-    const part = findUnit('date_part', PARTS, unit!.value);
-    // The seconds of a duration depend on no zone.
-    return part === PARTS.epoch && time!.type !== SqlType.TIMESTAMP ? 'monotonic' : part.trend;
-  },
+  trend: ([unit]) =>
+    unit!.value === undefined ? 'repeating' : findUnit('date_part', PARTS, unit!.value).trend,
   overTime(call) {
     const unit = constantOf(call.args[0]);
     if (!(unit instanceof Uint8Array)) return undefined;

@@ -3,7 +3,6 @@
  * and greatest values. Then each setting is tried alone, on cases that were seen to consult it.
  */
 import { SqlType, TaosError, seededRandom } from '@tdnode/common';
-import { Coordinator } from '@tdnode/coordinator';
 import { allRowsOf, LocalCluster } from '@tdnode/testcluster';
 import { isFull, NO_FAILOVER, sql } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
@@ -73,10 +72,7 @@ async function run(
   { memoryBytes }: Base,
   { ticksPerMs }: DataSet,
 ): Promise<Row[] | string> {
-  const coordinator = new Coordinator({
-    ...cluster.first.core.coordinatorOptions,
-    queryMemoryBytes: memoryBytes,
-  });
+  const coordinator = cluster.first.newCoordinator({ queryMemoryBytes: memoryBytes });
   const client = { user: 'root', password: '', pathDb: 'd', clientAddress: '127.0.0.1' };
   try {
     const result = await coordinator.query(td, { ...client, dialect, signal: undefined });

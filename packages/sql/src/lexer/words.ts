@@ -96,6 +96,7 @@ const contextual = [
   'kb',
   'labels',
   'last',
+  'lateral',
   'latest',
   'leading',
   'left',
@@ -225,7 +226,6 @@ type ForeignWord =
   | 'do'
   | 'file'
   | 'information_schema'
-  | 'lateral'
   | 'nothing'
   | 'operator'
   | 'overlaps'
