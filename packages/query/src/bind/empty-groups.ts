@@ -12,8 +12,8 @@ import type { Subqueries } from './subquery.ts';
 
 /**
  * The rows of an aggregate whose keys are tags, and a row for each other group of the tables that
- * meet the conditions on tags, which may use `subqueries`. It has the aggregate's fields, in the order of the keys, but with
- * the empty groups last, as in TDengine.
+ * meet the conditions on tags, which may use `subqueries`. It has the aggregate's fields, in the
+ * order of the keys, but with the empty groups last, as in TDengine.
  *
  * ```
  * first row of each key ─ sort by keys, isEmpty ─ union ─┬─ aggregate ─ rows

@@ -167,12 +167,12 @@ export class Scope {
         `several tables have a column ${name}: write table.${name}`,
         reference.start,
       ).withCode3(ErrorCode3.PAR_AMBIGUOUS_COLUMN);
-    if (this.enclosing.some((scope) => scope.has(reference)))
+    if (table !== undefined && this.enclosing.some((scope) => scope.has(reference)))
       throw invalidOperation(
         reason,
-        `a subquery can use the outer column ${name} in its where and its select list, but not in an aggregate, a union or a further subquery`,
+        `a subquery can use the outer column ${table}.${name} in its where and its select list, but not in an aggregate, a union or a further subquery`,
         reference.start,
-      ).withCode3(ErrorCode3.PAR_INVALID_COLUMN);
+      );
     if (!this.hasDatabaseOf(reference))
       throw invalidOperation(reason, `${reference.db}.${table} is not in the from clause`);
     if (table !== undefined && this.star(table) === undefined)

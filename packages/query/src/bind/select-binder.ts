@@ -191,6 +191,8 @@ export class SelectBinder {
   }
 
   #outerColumn(reference: ColumnReference): Expr | undefined {
+    // In `delete … where id in (select id from t)`, a name that `t` lacks would match every row.
+    if (reference.table === undefined && this.#scope.members.length > 0) return undefined;
     const column = this.#scope.outer?.find(reference);
     if (column === undefined) return undefined;
     for (const field of fieldsIn([column.expr])) this.outerFields.add(field);

@@ -16,6 +16,7 @@ test.each([
   'select distinct on (g) a from t window w as (partition by g) qualify rank() over (w order by a) = 1',
   'select * from a left join (b join (c cross join d) on b.k = c.k) on a.k = b.k join e using (k)',
   "select 1 from t where sum(a) filter (where b) over (order by ts range between interval '1 hour' preceding and unbounded following) > 0",
+  'select 1 from a, lateral (select v from b where b.k = a.k) l left join lateral (select a.k) m (x) on true',
   'select 1 from a left asof join b on a.ts >= b.ts jlimit 2 right window join c window_offset(-1s, 1s) full join d using (k, l) cross join e',
   'select 1 from t where a in (select b from u) and not exists (select 1 from v) or a > (select 1)',
   "select 1 from t where (a || b) || -c::int & ~d << 1 = 2 and j -> 'k' is not distinct from position('a' in b)",
