@@ -26,6 +26,11 @@ test.each<[string, Fields, number]>([
   ['next_service_date,created_at', (row) => ['2024-06-01', second(row)], 1000],
   ['Stamp,Analyzer_DateTime', (row) => [second(row), second(row - (row % 2))], 1000],
   ['Analyzer_DateTime,Stamp', (row) => [second(row - (row % 2)), second(row)], 1000],
+  [
+    'Meter,Analyzer_DateTime,Stamp,Remark',
+    (row) => ['m1', second(row - (row % 2)), second(row), row % 4 === 0 ? 'door open' : ''],
+    1000,
+  ],
   ['export_time,unix', (row) => [second(99), FIRST_MS / 1000 + row], 1000],
   ['<DATE>,<TIME>', (row) => [20_240_304, `0900${two(row)}`], 1000],
   ['date,time', (row) => ['04.03.2024', 90_000 + row], 1000],

@@ -106,7 +106,7 @@ export class TimeTrial {
     // A column that merely changes with the rival tells few rows apart.
     if (kept * MAX_VERSIONS < this.#timedRows(time)) return false;
     const isNamed = columns.some(({ heading }) => isDeviceName(heading));
-    // A device that is the same in all rows explains nothing.
+    // A device that is the same in nearly all rows explains nothing.
     const explainsMost = kept >= this.keptRows(time) * MIN_PARTIAL_GAIN;
     const share = isNamed && explainsMost ? MIN_NAMED_DEVICE_SHARE : MIN_DEVICE_SHARE;
     return kept >= this.#keptWith(rival, columns) * share;
@@ -121,6 +121,8 @@ export class TimeTrial {
     const isLabel = isText || isNamed || isNumberName(heading);
     if (!isLabel && !isClear) return false;
     const devices = this.#groups([], [column]).size;
+    // A constant would only lend its name to the other labels, such as a column of remarks.
+    if (devices === 1) return false;
     const recurs = devices * 2 <= this.#rows.length;
     if (recurs && isLabel) return true;
     // Otherwise it may be a reading or a row's number, unless most of its values occur at one time.
