@@ -135,7 +135,7 @@ export function planRequestOf(
 }
 
 /** The inverse of `planRequestOf`. */
-export function environmentOf(request: PlanRequest): PlanEnvironment {
+function environmentOf(request: PlanRequest): PlanEnvironment {
   const { settings, zone, tables, listings, vgroups } = request;
   return {
     ...settings,

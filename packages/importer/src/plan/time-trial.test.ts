@@ -28,7 +28,7 @@ test.each<[string, Fields, number]>([
   ['Analyzer_DateTime,Stamp', (row) => [second(row - (row % 2)), second(row)], 1000],
   [
     'Meter,Analyzer_DateTime,Stamp,Remark',
-    (row) => ['m1', second(row - (row % 2)), second(row), row % 4 === 0 ? 'door open' : ''],
+    (row) => ['m1', second(row - (row % 2)), second(row), row % 4 === 0 ? 'fan stopped' : ''],
     1000,
   ],
   ['export_time,unix', (row) => [second(99), FIRST_MS / 1000 + row], 1000],

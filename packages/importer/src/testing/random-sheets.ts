@@ -80,7 +80,7 @@ export function randomSheet(dice: Dice, readings: Readings): Sheet {
 /** A last column that most rows leave out. */
 function addRemarks(dice: Dice, header: Cell[], rows: Cell[][]): void {
   header.push('Remark');
-  for (const row of rows) if (dice.oneIn(8)) row.push('door open');
+  for (const row of rows) if (dice.oneIn(8)) row.push('fan stopped');
 }
 
 function dropEmptyEnds(rows: Cell[][]): void {

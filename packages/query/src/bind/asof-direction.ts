@@ -15,6 +15,9 @@ export interface TimeComparison extends Times {
   readonly op: AsofOperator;
 }
 
+/** What speaks for a comparison. Each weight exceeds all that the lower ones can add, on both sides together. */
+const Rank = { inequality: 20, column: 6, tableTime: 2, written: 1 } as const;
+
 /**
  * The comparison that says which rows are the nearest, whatever the order of the conditions: an
  * inequality before an equality, of columns before expressions, of the tables' times before other
@@ -41,11 +44,13 @@ export function nearestBy(
     !tableTimes.some((time) => time === left || time === right) &&
     !fieldsIn([left, right]).some((field) => tableTimes.includes(field));
   const comparisons = [...written.filter((one) => !isKey(one)), ...implied];
+  const rankOfTime = (time: Expr): number =>
+    (time.kind === 'field' ? Rank.column : 0) + (tableTimes.includes(time) ? Rank.tableTime : 0);
   const rankOf = ({ left, right, op, condition }: TimeComparison): number =>
-    [left, right].reduce(
-      (rank, time) => rank + (time.kind === 'field' ? 3 : 0) + (tableTimes.includes(time) ? 1 : 0),
-      (op === '=' ? 0 : 10) + (condition === undefined ? 0 : 0.5),
-    );
+    (op === '=' ? 0 : Rank.inequality) +
+    rankOfTime(left) +
+    rankOfTime(right) +
+    (condition === undefined ? 0 : Rank.written);
   const top = Math.max(...comparisons.map(rankOf));
   const [best, ...others] = comparisons.filter((one) => rankOf(one) === top);
   if (best === undefined || best.op === '=') return best;

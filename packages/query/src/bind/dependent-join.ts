@@ -11,7 +11,7 @@ import { isUnlimited, joined, limited, sorted } from '../logical/nodes.ts';
 import type { AggregateNode, LimitNode, LogicalNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import { findFunction } from '../functions/table.ts';
-import { BIGINT, BOOL, NULL, TIMESTAMP } from '../scalar/value-types.ts';
+import { BIGINT, BOOL, TIMESTAMP } from '../scalar/value-types.ts';
 
 /** A subquery's value, and a function that joins the fields it needs to the outer rows. */
 export interface DependentJoin {
@@ -43,7 +43,7 @@ export function dependentJoin(
     throw unsupportedCorrelation();
   const { join, isMatched } = dependentRows(input, condition, exprs);
   const { expr } = outputs.find(({ field }) => field === column)!;
-  return { value: isMatched === undefined ? expr : onlyIf(isMatched, expr, exprs), join };
+  return { value: isMatched === undefined ? expr : exprs.when(isMatched, expr), join };
 }
 
 /** The rows of an aggregate or a limit, for each outer row. */
@@ -68,11 +68,6 @@ export function dependentRows(
   throw unsupportedCorrelation();
 }
 
-/** The value where the condition is true, and otherwise NULL. */
-export function onlyIf(condition: Expr, value: Expr, exprs: Exprs): Expr {
-  return exprs.call('case', [condition, value, exprs.constant(null, NULL)], value);
-}
-
 /** The left join of outer and inner rows. */
 class Pairs {
   readonly rowNumber: Field = newField('row', BIGINT);
@@ -86,8 +81,8 @@ class Pairs {
   }
 
   /** The value, or `otherwise` for an outer row without inner rows. */
-  ifMatched(value: Expr, otherwise: Expr = this.#exprs.constant(null, NULL)): Expr {
-    return this.#exprs.call('case', [this.matched, value, otherwise], value);
+  ifMatched(value: Expr, otherwise?: Expr): Expr {
+    return this.#exprs.when(this.matched, value, otherwise);
   }
 
   of(left: LogicalNode, inner: LogicalNode): LogicalNode {

@@ -9,7 +9,7 @@ import { fieldOfScan, fieldsOf, isPerTable } from '../logical/properties.ts';
 import { MAX_NEAREST_ROWS } from '../tuning/thresholds.ts';
 import { comparisonsIn } from './asof-direction.ts';
 import type { BindContext, BoundQuery } from './context.ts';
-import { dependentRows, onlyIf, unsupportedCorrelation } from './dependent-join.ts';
+import { dependentRows, unsupportedCorrelation } from './dependent-join.ts';
 import type { DependentRows } from './dependent-join.ts';
 import { bindJoinCondition, type WrittenJoin } from './join-condition.ts';
 import { joinNear } from './time-join.ts';
@@ -63,7 +63,7 @@ export function joinPerRow(
   const isPadded = (expr: Expr): boolean =>
     query.onlyRow === undefined && expr.kind === 'field' && !ofLeft.has(expr);
   const valueOf = (expr: Expr): Expr =>
-    isLeft && isMatched !== undefined && !isPadded(expr) ? onlyIf(isMatched, expr, exprs) : expr;
+    isLeft && isMatched !== undefined && !isPadded(expr) ? exprs.when(isMatched, expr) : expr;
   const node: LogicalNode = {
     kind: 'project',
     input: rows,

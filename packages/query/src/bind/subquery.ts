@@ -11,7 +11,7 @@ import { BOOL, NULL } from '../scalar/value-types.ts';
 import type { BindContext, BoundQuery, OnlyRow, Site } from './context.ts';
 import { comparable } from './conversions.ts';
 import { NO_COLUMNS } from './demand.ts';
-import { dependentJoin, onlyIf, unsupportedCorrelation } from './dependent-join.ts';
+import { dependentJoin, unsupportedCorrelation } from './dependent-join.ts';
 import { bindExpression } from './expression.ts';
 import type { Scope } from './scope.ts';
 import { conjunctsIn, fieldsOfRow } from './syntax.ts';
@@ -147,7 +147,7 @@ function bindScalar(
   const join = (rows: LogicalNode): LogicalNode => joined('single', rows, right, condition);
   if (afterJoin === undefined) return { value, join };
   return {
-    value: onlyIf(afterJoin.isMatched, exprs.inliner(afterJoin.values)(value), exprs),
+    value: exprs.when(afterJoin.isMatched, exprs.inliner(afterJoin.values)(value)),
     join,
   };
 }

@@ -23,7 +23,7 @@ import { constantValue } from '../scalar/evaluate.ts';
 import { plannedName } from '../scalar/json-comparisons.ts';
 import type { ScalarFunction, ValueType } from '../scalar/scalar-function.ts';
 import { findScalar } from '../scalar/table.ts';
-import { BOOL, isText } from '../scalar/value-types.ts';
+import { BOOL, isText, NULL } from '../scalar/value-types.ts';
 
 export type Expr = Field | Constant | Call;
 
@@ -279,6 +279,11 @@ export class Exprs {
       for (const arg of part.args) parts.add(arg);
     }
     return true;
+  }
+
+  /** `case when test then value else otherwise end`, of the value's type. */
+  when(test: Expr, value: Expr, otherwise: Expr = this.constant(null, NULL)): Expr {
+    return this.call('case', [test, value, otherwise], value);
   }
 
   isNotNull(expr: Expr): Expr {

@@ -5,7 +5,7 @@ import type { BindContext } from '../../bind/context.ts';
 import { fieldsOfRow } from '../../bind/syntax.ts';
 import { newField, type Expr, type Exprs, type Field } from '../../logical/expr.ts';
 import { badArgument } from '../../scalar/literals.ts';
-import { BOOL, isNumber, NULL } from '../../scalar/value-types.ts';
+import { BOOL, isNumber } from '../../scalar/value-types.ts';
 import { noSuchForm } from './signatures.ts';
 import { argumentAs } from './time-arguments.ts';
 
@@ -108,11 +108,11 @@ export function carriedValue(call: Carried, row: FilledRow, exprs: Exprs): Expr 
   const { filled, own, first } = row;
   if (call.name === 'interpolate') {
     const inGap = onLine(leftPoint(call, row, exprs), rightPoint(call, row, exprs), filled, exprs);
-    return chosen(exprs.call('=', [filled, own]), value, inGap, exprs);
+    return exprs.when(exprs.call('=', [filled, own]), value, inGap);
   }
   const { prev, skipsNulls } = call;
   const known = skipsNulls ? exprs.call('coalesce', [value, row.lastKnown(value)], value) : value;
-  const carried = chosen(exprs.call('>=', [filled, own]), known, undefined, exprs);
+  const carried = exprs.when(exprs.call('>=', [filled, own]), known);
   if (prev === undefined) return carried;
   // `prev` is the value at the start of the range, unless an earlier row gives one.
   const isInRange = exprs.call('>=', [filled, first]);
@@ -120,12 +120,8 @@ export function carriedValue(call: Carried, row: FilledRow, exprs: Exprs): Expr 
     exprs.call('>=', [filled, own]),
     exprs.call('>=', [own, first]),
   ]);
-  const orPrev = exprs.call(
-    'coalesce',
-    [carried, chosen(isInRange, prev, undefined, exprs)],
-    value,
-  );
-  return skipsNulls ? orPrev : chosen(isReplaced, carried, orPrev, exprs);
+  const orPrev = exprs.call('coalesce', [carried, exprs.when(isInRange, prev)], value);
+  return skipsNulls ? orPrev : exprs.when(isReplaced, carried, orPrev);
 }
 
 type Interpolation = Extract<Carried, { name: 'interpolate' }>;
@@ -153,14 +149,9 @@ function rightPoint(call: Interpolation, row: FilledRow, exprs: Exprs): Point {
 
 function chosenPoint(test: Expr, point: Point, otherwise: Point | undefined, exprs: Exprs): Point {
   return {
-    time: chosen(test, point.time, otherwise?.time, exprs),
-    value: chosen(test, point.value, otherwise?.value, exprs),
+    time: exprs.when(test, point.time, otherwise?.time),
+    value: exprs.when(test, point.value, otherwise?.value),
   };
-}
-
-/** `case when test then value else otherwise end`. */
-export function chosen(test: Expr, value: Expr, otherwise: Expr | undefined, exprs: Exprs): Expr {
-  return exprs.call('case', [test, value, otherwise ?? exprs.constant(null, NULL)], value);
 }
 
 /** The value at a time on the line through two points. */

@@ -15,7 +15,7 @@ import { splitByTime } from '../../logical/time-range.ts';
 import { BIGINT, INT, INTERVAL, isNullLiteral } from '../../scalar/value-types.ts';
 import { MAX_TIME } from '../../types/all-time.ts';
 import { bucketed, isOffset, isZone } from './buckets.ts';
-import { carriedValue, chosen, type Carried, type FilledRow } from './carried-values.ts';
+import { carriedValue, type Carried, type FilledRow } from './carried-values.ts';
 import { coerced, labelled } from './coercion.ts';
 import { integerBucket, integerRange } from './integer-buckets.ts';
 import { callArguments, optionOf, type CallArguments } from './named-options.ts';
@@ -116,7 +116,7 @@ export class GapFill {
       next: neighbour(own, 1),
       step: newField('bucket', own),
     };
-    const filled = chosen(exprs.call('>', [buckets.step, range.last]), own, buckets.step, exprs);
+    const filled = exprs.when(exprs.call('>', [buckets.step, range.last]), own, buckets.step);
     const row: FilledRow = {
       filled,
       own,
@@ -128,7 +128,7 @@ export class GapFill {
     const isOwn = exprs.call('=', [filled, own]);
     const replaced = new Map<Expr, Expr>([[key, coerced(filled, key, context)]]);
     for (const { field } of [...aggregate.calls, ...aggregate.companions])
-      replaced.set(field, chosen(isOwn, field, undefined, exprs));
+      replaced.set(field, exprs.when(isOwn, field));
     for (const call of carried) replaced.set(call.field, carriedValue(call, row, exprs));
     const partitionBy = this.keysBeside(aggregate);
     const groups = filtered(aggregate, [exprs.isNotNull(key)], exprs);
@@ -164,7 +164,7 @@ export class GapFill {
       kind: 'sequence',
       input,
       field: step,
-      start: chosen(exprs.call('is null', [previous]), least(first, ownStep), ownStep, exprs),
+      start: exprs.when(exprs.call('is null', [previous]), least(first, ownStep), ownStep),
       stop: greatest(ownStep, least(last, this.#justBefore(next))),
       step: { next: greatest(first, this.#bucketAfter(step)) },
     };
@@ -185,7 +185,7 @@ export class GapFill {
       return this.#bucketOf(coerced(arithmetic('+', bucket, stride, context), this.#time, context));
     };
     const ifLater = (one: Expr, otherwise: Expr): Expr =>
-      chosen(exprs.call('>', [one, bucket]), one, otherwise, exprs);
+      exprs.when(exprs.call('>', [one, bucket]), one, otherwise);
     const later = ifLater(ahead(1), ahead(2));
     // That may have passed over a short bucket.
     return ifLater(this.#bucketOf(this.#justBefore(later)), later);
