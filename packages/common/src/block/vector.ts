@@ -47,7 +47,10 @@ export type Vector = F64Vector | I64Vector | StrVector;
 /** A column with few distinct values, as a dictionary: row i is row `codes[i]` of `values`. */
 export interface CodedColumn {
   readonly kind: 'coded';
-  /** NULL is a value like the others. Some values may be equal, or belong to no row. */
+  /**
+   * NULL is a value like the others. Some values may be equal, or belong to no row. Two columns
+   * share this object only if their values are the same, so a result for it may be reused.
+   */
   readonly values: Vector;
   /** The rows of `values`. */
   readonly size: number;

@@ -2,7 +2,7 @@
  * The contract of aggregate functions: a `FunctionDefinition` (argument types, result type, which
  * calls it combines with) and an `Aggregator`.
  */
-import type { SqlType, Vector } from '@tdnode/common';
+import type { CodedColumn, SqlType, Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { newDoubles, newInts } from './short-arrays.ts';
@@ -20,6 +20,13 @@ export interface SlotRanges {
   readonly to: Int32Array;
   readonly slots: Int32Array;
   readonly count: number;
+}
+
+/** Rows `[from, to)` of an input, of which row r belongs to `slots[r]`. Reused by the caller. */
+export interface RowSlots {
+  readonly slots: Int32Array;
+  readonly from: number;
+  readonly to: number;
 }
 
 /**
@@ -61,6 +68,16 @@ export interface Aggregator {
    */
   addRanges?(input: Vector, ranges: SlotRanges): boolean;
   /**
+   * Adds each row to its own slot, in one loop. Returns false, and does nothing, if there is no such
+   * loop for this input.
+   */
+  addRows?(input: Vector, rows: RowSlots): boolean;
+  /**
+   * For functions that gain from handling each distinct value once: takes the place of the other
+   * ways to add rows if the block has the input as a dictionary.
+   */
+  addCoded?(input: CodedColumn, rows: RowSlots): void;
+  /**
    * Adds rows by the sum of their values, which are non-NULL integers. Omitted if a sum is not
    * enough.
    */
@@ -85,6 +102,11 @@ export interface Aggregator {
    * so the caller must keep `origin`.
    */
   merge(slot: number, partial: readonly Vector[], row: number, origin: number): boolean;
+  /**
+   * Like `merge` for each row, in one loop. It is not used for a selector whose row has companions.
+   * Returns false, and does nothing, if there is no such loop for these states.
+   */
+  mergeRows?(partial: readonly Vector[], rows: RowSlots): boolean;
   /** Whether the slot has a result. A row in which no call has one may be dropped. */
   hasResult(slot: number): boolean;
   /** The results of slots `[0, slots)`, one per slot (or per entry). */
