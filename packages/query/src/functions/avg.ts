@@ -4,10 +4,17 @@ import type { Vector } from '@tdnode/common';
 import { Reduction, reduceRanges, sumDense } from '@tdnode/kernels';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { grown } from './aggregator.ts';
-import type { Aggregator, FunctionDefinition, RowRange, SlotRanges } from './aggregator.ts';
+import type {
+  Aggregator,
+  FunctionDefinition,
+  RowRange,
+  RowSlots,
+  SlotRanges,
+} from './aggregator.ts';
 import { asNumbers, countValues, sumNumbers } from './ranges.ts';
 import { NO_DOUBLES, newDoubles } from './short-arrays.ts';
 import { isNumeric } from './types.ts';
+import { addToSlots } from './slot-loops.ts';
 import { STORED_AVERAGE } from './stored-states.ts';
 
 class Average implements Aggregator {
@@ -41,6 +48,20 @@ class Average implements Aggregator {
     return true;
   }
 
+  addRows(input: Vector, { slots, from, to }: RowSlots): boolean {
+    const data = asNumbers(input, from, to);
+    const sums = this.#sums;
+    const counts = this.#counts;
+    for (let row = from; row < to; row++) {
+      const value = data[row]!;
+      if (value !== value) continue;
+      const slot = slots[row]!;
+      sums[slot]! += value;
+      counts[slot]!++;
+    }
+    return true;
+  }
+
   addSum(slot: number, sum: number, rows: number): void {
     this.#sums[slot]! += sum;
     this.#counts[slot]! += rows;
@@ -69,6 +90,13 @@ class Average implements Aggregator {
       this.#counts[slot]! += counts.data[row]!;
     }
     return false;
+  }
+
+  mergeRows([sums, counts]: readonly Vector[], rows: RowSlots): boolean {
+    if (sums?.kind !== 'f64' || counts?.kind !== 'f64') return false;
+    addToSlots(sums.data, rows, this.#sums);
+    addToSlots(counts.data, rows, this.#counts);
+    return true;
   }
 
   hasResult(slot: number): boolean {

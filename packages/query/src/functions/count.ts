@@ -10,10 +10,13 @@ import {
   type Aggregator,
   type FunctionDefinition,
   type RowRange,
+  type RowSlots,
   type SlotRanges,
 } from './aggregator.ts';
+import { isNull } from './cells.ts';
 import { countValues } from './ranges.ts';
 import { NO_DOUBLES } from './short-arrays.ts';
+import { addToSlots } from './slot-loops.ts';
 import { STORED_COUNT } from './stored-states.ts';
 
 class Count implements Aggregator {
@@ -40,6 +43,17 @@ class Count implements Aggregator {
     return true;
   }
 
+  addRows(input: Vector, { slots, from, to }: RowSlots): boolean {
+    const counts = this.#counts;
+    if (this.#allRows || input.nullCount === 0)
+      for (let row = from; row < to; row++) counts[slots[row]!]!++;
+    else if (input.kind === 'f64') {
+      const { data } = input;
+      for (let row = from; row < to; row++) counts[slots[row]!]! += +(data[row] === data[row]);
+    } else for (let row = from; row < to; row++) if (!isNull(input, row)) counts[slots[row]!]!++;
+    return true;
+  }
+
   addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {
     if (this.#allRows) this.#counts[slot]! += block.rows;
     else if (stats === undefined) return false;
@@ -55,6 +69,12 @@ class Count implements Aggregator {
     const [counts] = partial;
     if (counts?.kind === 'f64') this.#counts[slot]! += counts.data[row]!;
     return false;
+  }
+
+  mergeRows([counts]: readonly Vector[], rows: RowSlots): boolean {
+    if (counts?.kind !== 'f64') return false;
+    addToSlots(counts.data, rows, this.#counts);
+    return true;
   }
 
   hasResult(slot: number): boolean {

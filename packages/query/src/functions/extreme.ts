@@ -6,10 +6,18 @@ import type { Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import { Reduction, reduceRanges } from '@tdnode/kernels';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
-import { grown, grownInts, type Aggregator, type RowRange, type SlotRanges } from './aggregator.ts';
+import {
+  grown,
+  grownInts,
+  type Aggregator,
+  type RowRange,
+  type RowSlots,
+  type SlotRanges,
+} from './aggregator.ts';
 import { Cells, wideValue } from './cells.ts';
 import { extremeOf, extremeRow, hasWorst, worstOf } from './ranges.ts';
 import { NO_DOUBLES, NO_INTS } from './short-arrays.ts';
+import { lowerSlots, raiseSlots } from './slot-loops.ts';
 
 export class Extreme implements Aggregator {
   readonly #isMax: boolean;
@@ -62,6 +70,14 @@ export class Extreme implements Aggregator {
     return true;
   }
 
+  addRows(input: Vector, rows: RowSlots): boolean {
+    const values = this.#values.exactNumbers;
+    if (input.kind !== 'f64' || this.#tracksRow || values === undefined) return false;
+    if (this.#isMax) raiseSlots(input.data, rows, values);
+    else lowerSlots(input.data, rows, values);
+    return true;
+  }
+
   addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {
     if (stats === undefined) return false;
     if (stats.nullCount >= block.rows) return true;
@@ -83,6 +99,10 @@ export class Extreme implements Aggregator {
     this.#times[slot] = time;
     this.#origins[slot] = origin;
     return true;
+  }
+
+  mergeRows([values]: readonly Vector[], rows: RowSlots): boolean {
+    return this.addRows(values!, rows);
   }
 
   hasResult(slot: number): boolean {

@@ -2,7 +2,13 @@ import { f64Vector, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import { Reduction, reduceRanges, sumDense } from '@tdnode/kernels';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
-import { grown, type Aggregator, type RowRange, type SlotRanges } from './aggregator.ts';
+import {
+  grown,
+  type Aggregator,
+  type RowRange,
+  type RowSlots,
+  type SlotRanges,
+} from './aggregator.ts';
 import { isNull } from './cells.ts';
 import { countValues, sumNumbers } from './ranges.ts';
 import { NO_DOUBLES } from './short-arrays.ts';
@@ -41,6 +47,21 @@ export class FloatSum implements Aggregator {
     return true;
   }
 
+  addRows(input: Vector, { slots, from, to }: RowSlots): boolean {
+    if (input.kind !== 'f64') return false;
+    const { data } = input;
+    const sums = this.#sums;
+    for (let row = from; row < to; row++) {
+      const value = data[row]!;
+      const slot = slots[row]!;
+      const after = sums[slot]! + value;
+      // NaN comes from NULL, from a slot's first value, and from opposite infinities.
+      if (after === after) sums[slot] = after;
+      else if (value === value) this.#plus(slot, value);
+    }
+    return true;
+  }
+
   addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {
     if (stats === undefined) return false;
     if (stats.nullCount < block.rows) this.#plus(slot, stats.sum);
@@ -62,6 +83,15 @@ export class FloatSum implements Aggregator {
     const sum = sums.data[row]!;
     if (sum === sum || (partial.length > 1 && !isNull(partial[1]!, row))) this.#plus(slot, sum);
     return false;
+  }
+
+  mergeRows([sums, marks]: readonly Vector[], rows: RowSlots): boolean {
+    if (sums?.kind !== 'f64') return false;
+    const { from, to } = rows;
+    // A mark without a sum stands for opposite infinities, which only `merge` passes on.
+    if (marks !== undefined && countValues(marks, from, to) !== countValues(sums, from, to))
+      return false;
+    return this.addRows(sums, rows);
   }
 
   hasResult(slot: number): boolean {

@@ -10,11 +10,12 @@ import {
 import { TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
 import { maxNumber, minNumber } from '@tdnode/kernels';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
-import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import type { Aggregator, FunctionDefinition, RowRange, RowSlots } from './aggregator.ts';
 import { Cells, difference } from './cells.ts';
 import { valueAt } from './extreme.ts';
 import { asNumbers } from './ranges.ts';
 import { isOnNumberLine } from './types.ts';
+import { lowerSlots, raiseSlots } from './slot-loops.ts';
 import { STORED_SPREAD } from './stored-states.ts';
 
 class Spread implements Aggregator {
@@ -42,6 +43,15 @@ class Spread implements Aggregator {
     if (input.kind === 'f64')
       this.#widenByDoubles(slot, minNumber(input.data, from, to), maxNumber(input.data, from, to));
     else this.#addWide(slot, input, from, to);
+  }
+
+  addRows(input: Vector, rows: RowSlots): boolean {
+    const minima = this.#least.exactNumbers;
+    const maxima = this.#greatest.exactNumbers;
+    if (input.kind !== 'f64' || minima === undefined || maxima === undefined) return false;
+    lowerSlots(input.data, rows, minima);
+    raiseSlots(input.data, rows, maxima);
+    return true;
   }
 
   addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {

@@ -22,6 +22,7 @@ import {
   type Aggregator,
   type FunctionDefinition,
   type RowRange,
+  type RowSlots,
   type SlotRanges,
 } from './aggregator.ts';
 import { isNull, wideValue } from './cells.ts';
@@ -74,6 +75,21 @@ class IntegerSum implements Aggregator {
     return true;
   }
 
+  addRows(input: Vector, { slots, from, to }: RowSlots): boolean {
+    if (input.kind !== 'f64') return false;
+    const { data } = input;
+    const sums = this.#sums;
+    for (let row = from; row < to; row++) {
+      const value = data[row]!;
+      const slot = slots[row]!;
+      const after = sums[slot]! + value;
+      // The test also fails for NULL, and for a slot's first value.
+      if (Math.abs(after) <= MAX_EXACT) sums[slot] = after;
+      else if (value === value) this.#plus(slot, value);
+    }
+    return true;
+  }
+
   addSum(slot: number, sum: number): void {
     this.#plus(slot, sum);
   }
@@ -99,6 +115,11 @@ class IntegerSum implements Aggregator {
       if (typeof bits === 'bigint') this.#plusWide(slot, bits);
     }
     return false;
+  }
+
+  mergeRows(partial: readonly Vector[], rows: RowSlots): boolean {
+    // A second column has the overflows of `IntegerSumOrNull`, which only its `merge` reads.
+    return partial.length === 1 && this.addRows(partial[0]!, rows);
   }
 
   hasResult(slot: number): boolean {

@@ -1,4 +1,5 @@
 import { isNullString, type StrVector } from '@tdnode/common';
+import { copyBytes, hashBytes, haveSameBytes, viewOf } from './byte-words.ts';
 import { firstBucket, nextBucket, withEntry } from './hash-buckets.ts';
 
 /** The most rows that `numbers` takes at once. */
@@ -8,9 +9,16 @@ export const LOOK_UP_ROWS = 512;
 export const DIGIT_BASE = 257;
 const DIGITS = 6;
 
+/** A table of this length stays in the processor's cache, with its strings. */
+const CACHED_LENGTH = 8192;
+
+/** The strings that are being looked up: their rows, bounds and hashes. */
+const listedRows = new Int32Array(LOOK_UP_ROWS);
+const rowStarts = new Uint32Array(LOOK_UP_ROWS);
+const rowEnds = new Uint32Array(LOOK_UP_ROWS);
 const hashes = new Int32Array(LOOK_UP_ROWS);
-const candidates = new Int32Array(LOOK_UP_ROWS);
-const candidateStarts = new Uint32Array(LOOK_UP_ROWS);
+/** Receives what is read only to bring it into the cache. */
+const fetched = new Uint32Array(LOOK_UP_ROWS);
 
 /**
  * Interns byte strings, numbering them from 0 in order of appearance. They are concatenated in one
@@ -19,6 +27,7 @@ const candidateStarts = new Uint32Array(LOOK_UP_ROWS);
  */
 export class Dictionary {
   #bytes = new Uint8Array(256);
+  #view = viewOf(this.#bytes);
   /** The start of each string, followed by the end of the last. */
   #starts = new Uint32Array(17);
   /** A table of `hash-buckets.ts`. */
@@ -36,30 +45,51 @@ export class Dictionary {
 
   /** The number of `source[from, to)`. A new string is copied if `adds` is set, and is otherwise -1. */
   number(source: Uint8Array, from: number, to: number, adds: boolean): number {
-    return this.#lookUp(hashBytes(source, from, to), source, from, to, adds);
+    // A copy behind the last string costs less than a view of the source.
+    const start = this.#reserve(to - from);
+    const end = start + to - from;
+    const bytes = this.#bytes;
+    for (let i = from; i < to; i++) bytes[start + i - from] = source[i]!;
+    return this.#lookUp(hashBytes(this.#view, start, end), this.#view, start, end, adds);
   }
 
-  /**
-   * Writes the `number` of `count` rows, or NaN for NULL, to the start of `into`. The buckets are
-   * read in a loop without branches, so that the cache misses of a large dictionary overlap.
-   */
+  /** Writes the `number` of `count` rows, or NaN for NULL, to the start of `into`. */
   numbers(vector: StrVector, from: number, count: number, into: Float64Array, adds: boolean): void {
-    const { bytes: source, offsets } = vector;
-    for (let i = 0; i < count; i++)
-      hashes[i] = hashBytes(source, offsets[from + i]!, offsets[from + i + 1]!);
-    const table = this.#table;
-    for (let i = 0; i < count; i++) candidates[i] = table[firstBucket(table, hashes[i]!) + 1]!;
-    const [starts, bytes] = [this.#starts, this.#bytes];
-    for (let i = 0; i < count; i++) candidateStarts[i] = starts[Math.max(0, candidates[i]! - 1)]!;
-    for (let i = 0; i < count; i++)
-      candidates[i] = bytes[candidateStarts[i]! & (bytes.length - 1)]!;
-    for (let i = 0, row = from; i < count; i++, row++)
-      into[i] = isNullString(vector, row)
-        ? NaN
-        : this.#lookUp(hashes[i]!, source, offsets[row]!, offsets[row + 1]!, adds);
+    for (let i = 0; i < count; i++) listedRows[i] = from + i;
+    this.numbersOfRows(vector, listedRows, count, into, adds);
   }
 
-  #lookUp(hash: number, source: Uint8Array, from: number, to: number, adds: boolean): number {
+  /** Like `numbers` for the first `count` of `rows`. */
+  numbersOfRows(
+    vector: StrVector,
+    rows: Int32Array,
+    count: number,
+    into: Float64Array,
+    adds: boolean,
+  ): void {
+    if (count === 0) return;
+    const source = viewOf(vector.bytes);
+    hashRows(source, vector.offsets, rows, count);
+    if (this.#table.length > CACHED_LENGTH) this.#fetchCandidates(count);
+    const hasNulls = vector.nulls !== undefined;
+    for (let i = 0; i < count; i++)
+      into[i] =
+        hasNulls && isNullString(vector, rows[i]!)
+          ? NaN
+          : this.#lookUp(hashes[i]!, source, rowStarts[i]!, rowEnds[i]!, adds);
+  }
+
+  /** Reads what the look-ups will need in loops without branches, so that the cache misses overlap. */
+  #fetchCandidates(count: number): void {
+    const table = this.#table;
+    const starts = this.#starts;
+    const bytes = this.#bytes;
+    for (let i = 0; i < count; i++) fetched[i] = table[firstBucket(table, hashes[i]!) + 1]!;
+    for (let i = 0; i < count; i++) fetched[i] = starts[fetched[i]! - +(fetched[i]! > 0)]!;
+    for (let i = 0; i < count; i++) fetched[i] = bytes[fetched[i]! & (bytes.length - 1)]!;
+  }
+
+  #lookUp(hash: number, source: DataView, from: number, to: number, adds: boolean): number {
     const table = this.#table;
     let at = firstBucket(table, hash);
     for (; table[at + 1] !== 0; at = nextBucket(table, at))
@@ -97,37 +127,42 @@ export class Dictionary {
     return digits;
   }
 
-  #equals(id: number, source: Uint8Array, from: number, to: number): boolean {
+  #equals(id: number, source: DataView, from: number, to: number): boolean {
     const start = this.#starts[id]!;
     if (this.#starts[id + 1]! - start !== to - from) return false;
-    const bytes = this.#bytes;
-    for (let i = from; i < to; i++) if (bytes[start + i - from] !== source[i]) return false;
-    return true;
+    return haveSameBytes(this.#view, start, source, from, to - from);
   }
 
-  #append(source: Uint8Array, from: number, to: number): void {
+  #append(source: DataView, from: number, to: number): void {
     const id = this.#size;
     if (id + 1 === this.#starts.length) {
       const starts = new Uint32Array(id * 2 + 1);
       starts.set(this.#starts);
       this.#starts = starts;
     }
-    const start = this.#starts[id]!;
-    const end = start + to - from;
-    if (end > this.#bytes.length) {
-      const larger = new Uint8Array(2 ** Math.ceil(Math.log2(end)));
-      larger.set(this.#bytes.subarray(0, start));
-      this.#bytes = larger;
-    }
-    const bytes = this.#bytes;
-    for (let i = from; i < to; i++) bytes[start + i - from] = source[i]!;
-    this.#starts[id + 1] = end;
+    const start = this.#reserve(to - from);
+    copyBytes(source, from, this.#view, start, to - from);
+    this.#starts[id + 1] = start + to - from;
+  }
+
+  /** Makes room behind the last string, and returns where that is. */
+  #reserve(length: number): number {
+    const start = this.#starts[this.#size]!;
+    if (start + length <= this.#bytes.length) return start;
+    const larger = new Uint8Array(2 ** Math.ceil(Math.log2(start + length)));
+    larger.set(this.#bytes.subarray(0, start));
+    this.#bytes = larger;
+    this.#view = viewOf(larger);
+    return start;
   }
 }
 
-/** FNV-1a, its high bits folded in. */
-function hashBytes(source: Uint8Array, from: number, to: number): number {
-  let hash = 0x811c9dc5 | 0;
-  for (let i = from; i < to; i++) hash = Math.imul(hash ^ source[i]!, 0x01000193);
-  return hash ^ (hash >>> 15);
+function hashRows(source: DataView, offsets: Uint32Array, rows: Int32Array, count: number): void {
+  for (let i = 0; i < count; i++) {
+    const from = offsets[rows[i]!]!;
+    const to = offsets[rows[i]! + 1]!;
+    rowStarts[i] = from;
+    rowEnds[i] = to;
+    hashes[i] = hashBytes(source, from, to);
+  }
 }

@@ -16,9 +16,7 @@ export class Gatherer {
 
   /** Numbers of the listed rows, which ascend; valid until the next call. */
   numbers(data: Float64Array, selection: Uint32Array, count: number): Float64Array {
-    if (this.#numbers.length < count)
-      this.#numbers = new Float64Array(Math.max(count, this.#numbers.length * 2));
-    const packed = this.#numbers;
+    const packed = this.#reserve(count);
     const runRows = MIN_COPIED_ROWS.value;
     for (let i = 0; i < count;) {
       // A measurement that passes a filter tends to do so for a while.
@@ -34,6 +32,19 @@ export class Gatherer {
         packed[i] = data[selection[i]!]!;
     }
     return packed;
+  }
+
+  /** Like `numbers` for rows in any order. */
+  arranged(data: Float64Array, rows: Uint32Array, count: number): Float64Array {
+    const packed = this.#reserve(count);
+    for (let i = 0; i < count; i++) packed[i] = data[rows[i]!]!;
+    return packed;
+  }
+
+  #reserve(count: number): Float64Array {
+    if (this.#numbers.length < count)
+      this.#numbers = new Float64Array(Math.max(count, this.#numbers.length * 2));
+    return this.#numbers;
   }
 
   /** A vector's listed rows; valid until the next call. */

@@ -2,7 +2,9 @@ import { isNullString, isStringType } from '@tdnode/common';
 import type { CodedColumn, SqlType, TagValue, Vector } from '@tdnode/common';
 import { ColumnBuilder } from '../column-builder.ts';
 import { fitsDouble, wideValue } from '../functions/cells.ts';
-import { DIGIT_BASE, Dictionary } from './dictionary.ts';
+import { grown } from '../functions/aggregator.ts';
+import { NO_DOUBLES } from '../functions/short-arrays.ts';
+import { DIGIT_BASE, Dictionary, LOOK_UP_ROWS } from './dictionary.ts';
 import { NO_ROW, takeRows } from './vectors.ts';
 
 /**
@@ -13,6 +15,12 @@ const FIRST_WIDE = 2 ** 54;
 const WIDE_STEP = 4;
 /** Estimated size of a wide integer: map entry and value. */
 const WIDE_BYTES = 100;
+/** No string or integer has this code. */
+const NOT_TRANSLATED = 0.5;
+
+/** The values of a coded column that are being looked up, and their codes. */
+const newValues = new Int32Array(LOOK_UP_ROWS);
+const newCodes = new Float64Array(LOOK_UP_ROWS);
 
 /**
  * Encodes the values of one group key column as doubles that are equal exactly if the values are. A
@@ -21,13 +29,13 @@ const WIDE_BYTES = 100;
 export class KeyColumn {
   #strings: Dictionary | undefined;
   #wide: { readonly codes: Map<bigint, number>; readonly values: bigint[] } | undefined;
-  /** The codes of the values of the last coded column, as far as its rows have had them. */
-  #translated:
-    | { readonly values: Vector; readonly codes: Float64Array; readonly isKnown: Uint8Array }
-    | undefined;
+  /** The values of the last coded column, and their codes as far as its rows have had them. */
+  #translatedValues: Vector | undefined;
+  #translation = NO_DOUBLES;
 
   get byteSize(): number {
-    return (this.#strings?.byteSize ?? 0) + (this.#wide?.values.length ?? 0) * WIDE_BYTES;
+    const wideBytes = (this.#wide?.values.length ?? 0) * WIDE_BYTES;
+    return (this.#strings?.byteSize ?? 0) + wideBytes + this.#translation.byteLength;
   }
 
   get textBytes(): number {
@@ -55,30 +63,39 @@ export class KeyColumn {
     }
   }
 
-  /** Writes the codes of `count` rows, at most `LOOK_UP_ROWS`, to the start of `into`. */
-  codesAt(vector: Vector, from: number, count: number, into: Float64Array, adds: boolean): void {
+  /** Writes the codes of the first `count` of `rows`, at most `LOOK_UP_ROWS`, to the start of `into`. */
+  codesAt(
+    vector: Vector,
+    rows: Int32Array,
+    count: number,
+    into: Float64Array,
+    adds: boolean,
+  ): void {
     if (vector.kind === 'str')
-      (this.#strings ??= new Dictionary()).numbers(vector, from, count, into, adds);
+      (this.#strings ??= new Dictionary()).numbersOfRows(vector, rows, count, into, adds);
     else if (vector.kind === 'f64') {
       const { data } = vector;
-      for (let i = 0; i < count; i++) into[i] = data[from + i]! + 0;
-    } else for (let i = 0; i < count; i++) into[i] = this.codeAt(vector, from + i, adds);
+      for (let i = 0; i < count; i++) into[i] = data[rows[i]!]! + 0;
+    } else for (let i = 0; i < count; i++) into[i] = this.codeAt(vector, rows[i]!, adds);
   }
 
   /** Like `codesAt`, but looks each of the column's values up only once. */
-  translate(column: CodedColumn, from: number, count: number, into: Float64Array): void {
-    const { values, size, codes: rows } = column;
-    if (this.#translated?.values !== values)
-      this.#translated = { values, codes: new Float64Array(size), isKnown: new Uint8Array(size) };
-    const { codes, isKnown } = this.#translated;
-    for (let i = 0; i < count; i++) {
-      const row = rows[from + i]!;
-      if (isKnown[row] === 0) {
-        codes[row] = this.codeAt(values, row, true);
-        isKnown[row] = 1;
-      }
-      into[i] = codes[row]!;
+  translate(column: CodedColumn, rows: Int32Array, count: number, into: Float64Array): void {
+    const { values, size, codes } = column;
+    if (values.kind === 'f64') {
+      const { data } = values;
+      for (let i = 0; i < count; i++) into[i] = data[codes[rows[i]!]!]! + 0;
+      return;
     }
+    if (this.#translatedValues !== values) {
+      this.#translatedValues = values;
+      this.#translation = grown(this.#translation, size, 0).fill(NOT_TRANSLATED, 0, size);
+    }
+    const translation = this.#translation;
+    const added = listNewValues(codes, rows, count, translation);
+    this.codesAt(values, newValues, added, newCodes, true);
+    for (let i = 0; i < added; i++) translation[newValues[i]!] = newCodes[i]!;
+    for (let i = 0; i < count; i++) into[i] = translation[codes[rows[i]!]!]!;
   }
 
   /** The code of a single value. */
@@ -144,4 +161,22 @@ export class KeyColumn {
     }
     return code;
   }
+}
+
+/** Lists in `newValues` those values of the rows that have no translation yet, and returns their number. */
+function listNewValues(
+  codes: Int32Array,
+  rows: Int32Array,
+  count: number,
+  translation: Float64Array,
+): number {
+  let added = 0;
+  for (let i = 0; i < count; i++) {
+    const value = codes[rows[i]!]!;
+    if (translation[value] !== NOT_TRANSLATED) continue;
+    // Any code keeps the value from being listed twice.
+    translation[value] = 0;
+    newValues[added++] = value;
+  }
+  return added;
 }

@@ -1,19 +1,21 @@
 import type { CodedColumn, SqlType, TagValue, Vector } from '@tdnode/common';
-import { grown, grownLength } from '../functions/aggregator.ts';
-import { NO_DOUBLES } from '../functions/short-arrays.ts';
+import { CodeTable, NO_ENTRY } from './code-table.ts';
 import { LOOK_UP_ROWS } from './dictionary.ts';
-import { firstBucket, nextBucket, withEntry } from './hash-buckets.ts';
 import { sameRowsEnd } from './vectors.ts';
 import { KeyColumn } from './key-column.ts';
 import { orderByKeys } from './key-order.ts';
 import { MIN_KEY_RUN_ROWS } from '../tuning/thresholds.ts';
 
 /** The result of a search for a key that is not in the table. */
-export const NO_GROUP = -1;
+export const NO_GROUP = NO_ENTRY;
 
-/** The codes of the rows being looked up, per key column, and their hashes. */
+/** The values of one key column. Undefined if all rows have the value of some known group. */
+export type KeyVector = Vector | CodedColumn | undefined;
+
+/** The rows being looked up, and their codes per key column. */
+const listedRows = new Int32Array(LOOK_UP_ROWS);
 const rowCodes: Float64Array[] = [];
-const hashes = new Int32Array(LOOK_UP_ROWS);
+const onlyGroup = new Int32Array(1);
 
 /**
  * Numbers the distinct keys, or groups, from 0 in order of appearance. A key has one value per key
@@ -24,27 +26,32 @@ const hashes = new Int32Array(LOOK_UP_ROWS);
  */
 export class KeyTable {
   readonly #columns: KeyColumn[] = [];
-  /** The codes of each group's key, group after group. */
-  #codes = NO_DOUBLES;
-  #count = 0;
-  /** A table of `hash-buckets.ts`. A single string key needs none: its dictionary numbers it. */
-  #table: Int32Array = new Int32Array(16);
-  /** The group of NULL, if there is one key column. */
+  /** Its entries are the groups. */
+  readonly #table: CodeTable;
+  /** The group of NULL, if the only key column has strings. */
   #nullGroup = NO_GROUP;
+  /** Whether the only key column has strings. Its dictionary then numbers the groups. */
+  #isOneText = false;
 
   constructor(keys: number) {
+    this.#table = new CodeTable(keys);
     while (this.#columns.length < keys) this.#columns.push(new KeyColumn());
     while (rowCodes.length < keys) rowCodes.push(new Float64Array(LOOK_UP_ROWS));
   }
 
   get count(): number {
-    return this.#count;
+    return this.#table.count;
   }
 
   get byteSize(): number {
-    let bytes = this.#table.byteLength + this.#codes.byteLength;
+    let bytes = this.#table.byteSize;
     for (const column of this.#columns) bytes += column.byteSize;
     return bytes;
+  }
+
+  /** The bytes by which the hash table would grow for `extra` more groups. */
+  tableGrowth(extra: number): number {
+    return this.#table.bucketGrowth(extra);
   }
 
   /** The part of `byteSize` that grows with the lengths of strings, not with their number. */
@@ -74,7 +81,7 @@ export class KeyTable {
    * `groupAt`. A key column without a vector has the value that it has in the group `like`.
    */
   groupAll(
-    vectors: readonly (Vector | CodedColumn | undefined)[],
+    vectors: readonly KeyVector[],
     from: number,
     to: number,
     into: Int32Array,
@@ -87,10 +94,27 @@ export class KeyTable {
       const count = Math.min(LOOK_UP_ROWS, to - at);
       const run = compared === undefined ? 1 : sameRowsEnd(compared, at, to) - at;
       const looked = run < MIN_KEY_RUN_ROWS.value ? count : 1;
-      this.#encode(vectors, at, looked, like, true);
+      listRange(at, looked);
+      this.#encode(vectors, looked, like, true);
       this.#lookUpAll(looked, into, at, true);
       if (run < MIN_KEY_RUN_ROWS.value) at += count;
       else into.fill(into[at]!, at, (at += run));
+    }
+  }
+
+  /** Like `groupAll` for a list of rows: sets `into[i]` to the group of `rows[i]`. */
+  groupListed(
+    vectors: readonly KeyVector[],
+    rows: Int32Array,
+    count: number,
+    into: Int32Array,
+    like: number,
+  ): void {
+    for (let at = 0; at < count; at += LOOK_UP_ROWS) {
+      const listed = Math.min(LOOK_UP_ROWS, count - at);
+      for (let i = 0; i < listed; i++) listedRows[i] = rows[at + i]!;
+      this.#encode(vectors, listed, like, true);
+      this.#lookUpAll(listed, into, at, true);
     }
   }
 
@@ -98,7 +122,8 @@ export class KeyTable {
   findAll(vectors: readonly Vector[], from: number, to: number, into: Int32Array): void {
     for (let at = from; at < to; at += LOOK_UP_ROWS) {
       const count = Math.min(LOOK_UP_ROWS, to - at);
-      this.#encode(vectors, at, count, NO_GROUP, false);
+      listRange(at, count);
+      this.#encode(vectors, count, NO_GROUP, false);
       this.#lookUpAll(count, into, at, false);
     }
   }
@@ -115,32 +140,29 @@ export class KeyTable {
 
   #codesOf(groups: Int32Array, k: number): Float64Array {
     const codes = new Float64Array(groups.length);
-    for (let i = 0; i < codes.length; i++) codes[i] = this.#code(groups[i]!, k);
+    const all = this.#table.codes;
+    const width = this.#columns.length;
+    for (let i = 0; i < codes.length; i++) codes[i] = all[groups[i]! * width + k]!;
     return codes;
   }
 
   /** Returns the groups in the order of their keys. Yields between pieces of work. */
   ordered(): Generator<undefined, Uint32Array> {
-    return orderByKeys(this.#columns, this.#codes, this.#count);
+    return orderByKeys(this.#columns, this.#table.codes, this.count);
   }
 
   #code(group: number, k: number): number {
-    return this.#codes[group * this.#columns.length + k]!;
+    return this.#table.codes[group * this.#columns.length + k]!;
   }
 
-  #encode(
-    vectors: readonly (Vector | CodedColumn | undefined)[],
-    from: number,
-    count: number,
-    like: number,
-    adds: boolean,
-  ): void {
+  /** Fills `rowCodes` for the first `count` of `listedRows`. */
+  #encode(vectors: readonly KeyVector[], count: number, like: number, adds: boolean): void {
     for (let k = 0; k < this.#columns.length; k++) {
       const vector = vectors[k];
+      const column = this.#columns[k]!;
       if (vector === undefined) rowCodes[k]!.fill(this.#code(like, k), 0, count);
-      else if (vector.kind === 'coded')
-        this.#columns[k]!.translate(vector, from, count, rowCodes[k]!);
-      else this.#columns[k]!.codesAt(vector, from, count, rowCodes[k]!, adds);
+      else if (vector.kind === 'coded') column.translate(vector, listedRows, count, rowCodes[k]!);
+      else column.codesAt(vector, listedRows, count, rowCodes[k]!, adds);
     }
   }
 
@@ -151,87 +173,47 @@ export class KeyTable {
     return this.#lookUpOne(adds);
   }
 
-  get #isOneText(): boolean {
-    return this.#columns.length === 1 && this.#columns[0]!.isText;
-  }
-
   #lookUpOne(adds: boolean): number {
-    if (this.#columns.length === 0 && this.#count > 0) return 0;
-    if (this.#isOneText) return this.#lookUpText(0, adds);
-    hashRows(this.#columns.length, 1);
-    return this.#lookUp(0, adds);
+    if (this.#columns.length === 0) return this.#keylessGroup(adds);
+    this.#lookUpAll(1, onlyGroup, 0, adds);
+    return onlyGroup[0]!;
   }
 
   #lookUpAll(count: number, into: Int32Array, at: number, adds: boolean): void {
-    if (this.#isOneText) {
-      for (let i = 0; i < count; i++) into[at + i] = this.#lookUpText(i, adds);
-      return;
-    }
-    hashRows(this.#columns.length, count);
-    // A loop without branches reads the buckets first, so that their cache misses overlap.
-    const table = this.#table;
-    for (let i = 0; i < count; i++) into[at + i] = table[firstBucket(table, hashes[i]!) + 1]! - 1;
-    for (let i = 0; i < count; i++) {
-      const candidate = into[at + i]!;
-      if (candidate < 0 || !this.#hasKey(candidate, i)) into[at + i] = this.#lookUp(i, adds);
-    }
+    const columns = this.#columns;
+    if (columns.length === 0) into.fill(this.#keylessGroup(adds), at, at + count);
+    else if (columns.length === 1 && columns[0]!.isText) this.#lookUpTexts(count, into, at, adds);
+    else this.#table.lookUp(rowCodes, count, into, at, adds);
+  }
+
+  /** Without key columns, all rows are in one group. */
+  #keylessGroup(adds: boolean): number {
+    if (this.count > 0) return 0;
+    return adds ? this.#table.append(0) : NO_GROUP;
   }
 
   /** Groups and codes both count in order of appearance, but NULL has no code. */
-  #lookUpText(i: number, adds: boolean): number {
-    const code = rowCodes[0]![i]!;
-    if (code !== code) return this.#nullGroup < 0 && adds ? this.#add(i) : this.#nullGroup;
-    const group = this.#nullGroup >= 0 && code >= this.#nullGroup ? code + 1 : code;
-    return group === this.#count ? this.#add(i) : group;
-  }
-
-  #lookUp(i: number, adds: boolean): number {
+  #lookUpTexts(count: number, into: Int32Array, at: number, adds: boolean): void {
     const table = this.#table;
-    const hash = hashes[i]!;
-    let at = firstBucket(table, hash);
-    for (; table[at + 1] !== 0; at = nextBucket(table, at))
-      if (table[at] === hash && this.#hasKey(table[at + 1]! - 1, i)) return table[at + 1]! - 1;
-    if (!adds) return NO_GROUP;
-    this.#table = withEntry(table, at, hash, this.#count);
-    return this.#add(i);
-  }
-
-  #add(i: number): number {
-    const keys = this.#columns.length;
-    const group = this.#count++;
-    if (this.#count * keys > this.#codes.length)
-      this.#codes = grown(this.#codes, grownLength(group, this.#count) * keys, 0);
-    for (let k = 0; k < keys; k++) this.#codes[group * keys + k] = rowCodes[k]![i]!;
-    if (keys === 1 && Number.isNaN(rowCodes[0]![i])) this.#nullGroup = group;
-    return group;
-  }
-
-  #hasKey(group: number, i: number): boolean {
-    const keys = this.#columns.length;
-    for (let k = 0; k < keys; k++) {
-      const own = this.#codes[group * keys + k]!;
-      const other = rowCodes[k]![i]!;
-      if (own !== other && (own === own || other === other)) return false;
+    // A group from before the first string can only be that of NULL.
+    if (!this.#isOneText && table.count > 0) this.#nullGroup = 0;
+    this.#isOneText = true;
+    const codes = rowCodes[0]!;
+    for (let i = 0; i < count; i++) {
+      const code = codes[i]!;
+      if (code !== code) {
+        if (this.#nullGroup === NO_GROUP && adds) this.#nullGroup = table.append(NaN);
+        into[at + i] = this.#nullGroup;
+        continue;
+      }
+      const isAfterNull = this.#nullGroup !== NO_GROUP && code >= this.#nullGroup;
+      const group = (isAfterNull ? code + 1 : code) | 0;
+      if (group === table.count) table.append(code);
+      into[at + i] = group;
     }
-    return true;
   }
 }
 
-const doubles = new Float64Array(1);
-const words = new Int32Array(doubles.buffer);
-
-/** Hashes the first `count` rows of `rowCodes`. */
-function hashRows(keys: number, count: number): void {
-  for (let i = 0; i < count; i++) hashes[i] = 0;
-  for (let k = 0; k < keys; k++) {
-    const codes = rowCodes[k]!;
-    for (let i = 0; i < count; i++) {
-      const code = codes[i]!;
-      doubles[0] = code === code ? code : NaN; // all NaN bit patterns hash alike
-      let hash = Math.imul(hashes[i]! ^ words[1]!, 0x9e3779b1);
-      hash = Math.imul(hash ^ (hash >>> 15) ^ words[0]!, 0x85ebca6b);
-      hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
-      hashes[i] = hash ^ (hash >>> 16);
-    }
-  }
+function listRange(from: number, count: number): void {
+  for (let i = 0; i < count; i++) listedRows[i] = from + i;
 }

@@ -2,7 +2,11 @@
 import { isNullString, isStringType, isUnsignedType, NULL_BIGINT } from '@tdnode/common';
 import type { Batch, SqlType, StrVector, Vector } from '@tdnode/common';
 import { isNull } from '../functions/cells.ts';
+import { copyBytes, viewOf } from './byte-words.ts';
 import { MIN_REPEATED_STRINGS } from '../tuning/thresholds.ts';
+
+/** V8 keeps a typed array of up to this size in its heap. */
+const BYTES_IN_HEAP = 64;
 
 /** In a selection, stands for a row of NULLs. */
 export const NO_ROW = -1;
@@ -63,7 +67,7 @@ export function takeBatch({ columns }: Pick<Batch, 'columns'>, rows: Selection):
 }
 
 function takeStrings(vector: StrVector, rows: Selection): StrVector {
-  const { offsets: starts, bytes: source } = vector;
+  const starts = vector.offsets;
   const count = rows.length;
   const offsets = new Uint32Array(count + 1);
   const nulls = new Uint8Array((count + 7) >> 3);
@@ -81,15 +85,33 @@ function takeStrings(vector: StrVector, rows: Selection): StrVector {
     while (i < count && rows[i] === row);
   }
   const bytes = new Uint8Array(offsets[count]!);
-  for (let i = 0, at = 0; i < count;) {
-    const row = rows[i]!;
-    const start = at;
-    const end = offsets[++i]!;
-    if (at < end) for (let from = starts[row]!; at < end;) bytes[at++] = source[from++]!;
-    while (i < count && rows[i] === row) i++;
-    if (at < offsets[i]!) repeatBytes(bytes, start, end, (at = offsets[i]!));
-  }
+  copyStrings(vector, rows, offsets, bytes);
   return { kind: 'str', offsets, bytes, nulls: nullCount > 0 ? nulls : undefined, nullCount };
+}
+
+/** Copies the selected strings to the places that `offsets` gives them. */
+function copyStrings(
+  vector: StrVector,
+  rows: Selection,
+  offsets: Uint32Array,
+  bytes: Uint8Array,
+): void {
+  const starts = vector.offsets;
+  const count = rows.length;
+  // A view would move a short array out of the heap, which costs more than copying byte by byte.
+  const source = bytes.length > BYTES_IN_HEAP ? viewOf(vector.bytes) : undefined;
+  const target = source && viewOf(bytes);
+  for (let i = 0; i < count;) {
+    const row = rows[i]!;
+    const start = offsets[i]!;
+    const end = offsets[++i]!;
+    if (start === end) continue;
+    const from = starts[row]!;
+    if (source !== undefined) copyBytes(source, from, target!, start, end - start);
+    else for (let at = start; at < end; at++) bytes[at] = vector.bytes[from + at - start]!;
+    while (i < count && rows[i] === row) i++;
+    if (end < offsets[i]!) repeatBytes(bytes, start, end, offsets[i]!);
+  }
 }
 
 /** Continues the bytes `[start, end)` with copies of them, up to `to`. */

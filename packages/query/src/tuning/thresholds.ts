@@ -166,6 +166,8 @@ export const MAX_KNOWN_WINDOWS = new Threshold(100_000, 1, Infinity);
 export const ROLLUP_CHUNK_TABLES = new Threshold(1024, 1, Infinity);
 /** A run of this many equal keys is looked up once. */
 export const MIN_KEY_RUN_ROWS = new Threshold(16, 1, Infinity);
+/** Keys with at most this many combinations in a block are told apart without hashing. */
+export const MAX_KEY_COMBINATIONS = new Threshold(65_536, 0, 4 * MIB);
 /** If times ascend for fewer rows on average, sorting a batch is cheaper than taking each run. */
 export const MIN_ASCENDING_ROWS = new Threshold(8, 0, 1_000_000);
 /** Ordered states are turned into results at this many slots. */

@@ -1,7 +1,6 @@
-import type { Claim, TagValue, Vector } from '@tdnode/common';
+import type { Claim, TagValue } from '@tdnode/common';
 import {
   NO_INPUT,
-  TIME_INPUT,
   type AggregateFragment,
   type FunctionCall,
   type GroupKey,
@@ -9,28 +8,25 @@ import {
   type ScanPart,
 } from '@tdnode/contracts';
 import { grown, grownInts, grownLength, type Aggregator } from '../../functions/aggregator.ts';
-import { NO_DOUBLES, NO_INTS, newDoubles } from '../../functions/short-arrays.ts';
+import { NO_DOUBLES, NO_INTS } from '../../functions/short-arrays.ts';
 import { findFunction } from '../../functions/table.ts';
 import type { SelectedRows } from '../../operators/block-rows.ts';
-import { Gatherer } from '../../operators/gather.ts';
+import type { KeyVector } from '../../operators/key-table.ts';
 import type { WindowCutter } from '../../operators/window-cutter.ts';
 import { isIntervalWindow, windowCutter } from '../../operators/window.ts';
-import type { ColumnStats, ScanBlock, ScanTable } from '../../scan.ts';
-import { BlockRange } from '../scan/block-range.ts';
+import type { ScanBlock, ScanTable } from '../../scan.ts';
 import { Groups } from '../rows/groups.ts';
 import { nullsOnly } from '../scan/nulls-only.ts';
+import { BlockInputs, NO_VECTOR } from './block-inputs.ts';
+import { BlockSlots } from './block-slots.ts';
+import { CallFeeder } from './call-feeder.ts';
 import { Origins } from './origins.ts';
 import type { SlotStates } from './partials.ts';
 import { rowWindows, type RowWindows } from './row-windows.ts';
 import { BLOCK_UNITS } from '../host/slice.ts';
 import { Stretches } from './stretches.ts';
 import { WindowBound } from './window-bound.ts';
-import {
-  MAX_HELD_BYTES,
-  MAX_OWN_SLOTS,
-  MIN_SUMMED_ROWS,
-  SLOTS_PER_CHECK,
-} from '../../tuning/thresholds.ts';
+import { MAX_HELD_BYTES, MAX_OWN_SLOTS, SLOTS_PER_CHECK } from '../../tuning/thresholds.ts';
 
 const NO_WINDOW = 0;
 
@@ -44,8 +40,8 @@ const LOOK_UP_UNITS = 40;
  * The state of one running aggregate fragment.
  *
  * Each block takes the cheapest correct path. If all its rows pass the filter and lie in one window
- * of one group, its statistics are used. Otherwise the selected rows are gathered, cut by window
- * and group, and passed to the aggregators as ranges.
+ * of one group, its statistics are used. Otherwise the selected rows are gathered (`BlockInputs`),
+ * given their slots (`Stretches`, `BlockSlots`), and passed to the aggregators (`CallFeeder`).
  */
 export class AggregateRun implements SlotStates {
   readonly fragment: AggregateFragment;
@@ -75,7 +71,8 @@ export class AggregateRun implements SlotStates {
   readonly #hasRowWindows: boolean;
   /** Whether rows of one table may fall into several groups. */
   readonly groupsByColumn: boolean;
-  readonly #keyGatherers: Gatherer[] = [];
+  /** Undefined unless groups depend on the rows, and each row has one slot. */
+  readonly #blockSlots: BlockSlots | undefined;
   /** The group key of the current table. */
   readonly #tableKey: TagValue[] = [];
   #grownSlots = 0;
@@ -85,12 +82,9 @@ export class AggregateRun implements SlotStates {
   readonly #pieceBytes: number;
   /** Bytes of values retained by the aggregators and origins. */
   #heldBytes = 0;
-  readonly #range = new BlockRange();
+  readonly #inputs = new BlockInputs();
   readonly #stretches = new Stretches();
-  #sums = NO_DOUBLES;
-  readonly #gatherers: Gatherer[] = [];
-  /** The input vector of each call for the current rows, decoded on first use. */
-  #inputs: (Vector | undefined)[] = [];
+  readonly #feeder: CallFeeder;
 
   constructor(fragment: AggregateFragment, claim: Claim) {
     this.fragment = fragment;
@@ -117,6 +111,9 @@ export class AggregateRun implements SlotStates {
     if (fragment.windowLimit !== undefined && this.#windows !== undefined)
       this.bound = new WindowBound(this, this.#windows, fragment.windowLimit);
     this.groupsByColumn = fragment.groupBy.some(({ kind }) => kind === 'column');
+    if (this.groupsByColumn && !this.#hasRowWindows && this.#windows?.overlaps !== true)
+      this.#blockSlots = new BlockSlots(this.groups, this.#windows);
+    this.#feeder = new CallFeeder(this.calls, this.aggregators, this.#inputs, this.origins);
     this.countsOnly =
       !this.groupsByColumn &&
       window === undefined &&
@@ -262,7 +259,7 @@ export class AggregateRun implements SlotStates {
   /** Adds a number of rows without their values. Requires `countsOnly`. */
   addCount(rows: number, group: number): void {
     const slot = this.slot(group, NO_WINDOW);
-    const range = this.#range;
+    const { range } = this.#inputs;
     range.from = 0;
     range.to = rows;
     for (const aggregator of this.aggregators) aggregator.add(slot, NO_VECTOR, range, 0);
@@ -270,17 +267,18 @@ export class AggregateRun implements SlotStates {
 
   /** Adds the selected rows of a block. Returns the work done, in slice units. */
   addBlock(block: ScanBlock, rows: SelectedRows, group: number, origin: number): number {
-    this.#range.open(block, rows);
+    this.#inputs.open(block, rows);
     if (this.origins.keepsRows) this.origins.keep(block, rows);
     else if (rows.isWhole && !this.groupsByColumn && !this.#hasRowWindows) {
       const start = this.#onlyWindow(block);
-      if (start !== undefined) return this.#addWhole(block, this.slot(group, start), origin);
+      if (start !== undefined)
+        return BLOCK_UNITS + block.rows * this.#feeder.addWhole(this.slot(group, start), origin);
     }
-    this.#inputs = [];
     const { slots } = this.groups;
-    if (this.groupsByColumn) this.#addByColumn(block, rows, group, origin);
-    else this.#addGroup(block, rows, group, origin);
-    const lookUps = (this.groupsByColumn ? rows.count : 0) + this.groups.slots - slots;
+    let lookUps = 0;
+    if (this.groupsByColumn) lookUps = this.#addByColumn(group, origin);
+    else this.#addGroup(group, origin);
+    lookUps += this.groups.slots - slots;
     return BLOCK_UNITS + rows.count * (this.calls.length + 1) + lookUps * LOOK_UP_UNITS;
   }
 
@@ -295,66 +293,19 @@ export class AggregateRun implements SlotStates {
     return block.tsLast < windows.end(start) ? start : undefined;
   }
 
-  #addWhole(block: ScanBlock, slot: number, origin: number): number {
-    let units = BLOCK_UNITS;
-    for (let i = 0; i < this.calls.length; i++) {
-      const aggregator = this.aggregators[i]!;
-      if (aggregator.addStats(slot, statsOf(this.calls[i]!, block), block, origin)) continue;
-      aggregator.add(slot, inputOf(this.calls[i]!, block), this.#range, origin);
-      units += block.rows;
-    }
-    return units;
-  }
-
-  #input(i: number, block: ScanBlock, rows: SelectedRows): Vector {
-    const cached = this.#inputs[i];
-    if (cached !== undefined) return cached;
-    const call = this.calls[i]!;
-    let input: Vector;
-    if (call.input === NO_INPUT) input = NO_VECTOR;
-    else if (rows.selection === undefined) input = inputOf(call, block);
-    else if (call.input === TIME_INPUT) input = { kind: 'f64', data: this.#range.ts, nullCount: 0 };
-    else
-      input = (this.#gatherers[i] ??= new Gatherer()).vector(
-        inputOf(call, block),
-        rows.selection,
-        rows.count,
-      );
-    this.#inputs[i] = input;
-    return input;
-  }
-
-  #addRange(block: ScanBlock, rows: SelectedRows, slot: number, origin: number): void {
-    for (let i = 0; i < this.calls.length; i++) {
-      this.#add(i, slot, this.#input(i, block, rows), origin);
-    }
-  }
-
-  /**
-   * Passes the current range to call `i`. A selector identifies its row by origin and time, so rows
-   * with equal times get distinct origins.
-   */
-  #add(i: number, slot: number, input: Vector, origin: number): void {
-    const range = this.#range;
-    const aggregator = this.aggregators[i]!;
-    if (!this.origins.keepsRows || aggregator.origins === undefined)
-      return aggregator.add(slot, input, range, origin);
-    const { ts, from, to } = range;
-    for (; range.from < to; range.from = range.to) {
-      range.to = range.from + 1;
-      while (range.to < to && ts[range.to] !== ts[range.to - 1]) range.to++;
-      aggregator.add(slot, input, range, this.origins.ofRows(origin, range.from, range.to));
-    }
-    range.from = from;
-  }
-
   /** Cuts the rows of the range, all of one group, into windows. */
-  #addGroup(block: ScanBlock, rows: SelectedRows, group: number, origin: number): void {
-    if (!this.#hasRowWindows) {
-      this.#addWindows(block, rows, group, origin);
-      return;
-    }
-    const range = this.#range;
+  #addGroup(group: number, origin: number): void {
+    const windows = this.#windows;
+    if (this.#hasRowWindows) return this.#addRowWindows(group, origin);
+    if (windows?.overlaps === true) return this.#addOverlapping(windows, group, origin);
+    const { range } = this.#inputs;
+    if (windows === undefined) this.#stretches.take(range, this.slot(group, NO_WINDOW));
+    else this.#stretches.cut(range, windows, this, group);
+    this.#feeder.addStretches(this.#stretches, origin);
+  }
+
+  #addRowWindows(group: number, origin: number): void {
+    const { block, rows, range } = this.#inputs;
     const windows = (this.#rowWindows[group] ??= rowWindows(this.fragment.window as RowWindow));
     windows.cut(block, rows, range, (window, from, to) => {
       if (from >= to) return;
@@ -365,66 +316,12 @@ export class AggregateRun implements SlotStates {
       this.#ends[slot] = range.timeAt(to - 1);
       range.from = from;
       range.to = to;
-      this.#addRange(block, rows, slot, origin);
+      this.#feeder.addRange(slot, origin);
     });
   }
 
-  #addWindows(block: ScanBlock, rows: SelectedRows, group: number, origin: number): void {
-    const windows = this.#windows;
-    if (windows?.overlaps === true) {
-      this.#addOverlapping(windows, block, rows, { group, origin });
-      return;
-    }
-    const stretches = this.#stretches;
-    if (windows === undefined) stretches.take(this.#range, this.slot(group, NO_WINDOW));
-    else stretches.cut(this.#range, windows, this, group);
-    this.#addAllStretches(block, rows, origin);
-  }
-
-  #addAllStretches(block: ScanBlock, rows: SelectedRows, origin: number): void {
-    for (let i = 0; i < this.calls.length; i++)
-      if (rows.selection !== undefined || !this.#addSums(i, block))
-        this.#addStretches(i, this.#input(i, block, rows), origin);
-  }
-
-  #addStretches(i: number, input: Vector, origin: number): void {
-    if (this.aggregators[i]!.addRanges?.(input, this.#stretches) === true) return;
-    const { bounds, slots, count } = this.#stretches;
-    const range = this.#range;
-    const aggregator = this.aggregators[i]!;
-    const { keepsRows } = this.origins;
-    for (let k = 0; k < count; k++) {
-      range.from = bounds[k]!;
-      range.to = bounds[k + 1]!;
-      if (keepsRows) this.#add(i, slots[k]!, input, origin);
-      else aggregator.add(slots[k]!, input, range, origin);
-    }
-  }
-
-  /**
-   * Passes the sums of the stretches to a function that needs only sums, if the block can compute
-   * them. Returns false if the values must be decoded.
-   */
-  #addSums(i: number, block: ScanBlock): boolean {
-    const { bounds, slots, count } = this.#stretches;
-    const aggregator = this.aggregators[i]!;
-    const { input } = this.calls[i]!;
-    if (aggregator.addSum === undefined || block.sums === undefined || input < 0) return false;
-    if (bounds[count]! - bounds[0]! < MIN_SUMMED_ROWS.value * count) return false;
-    if (this.#sums.length < count) this.#sums = newDoubles(slots.length);
-    if (!block.sums(input, bounds, count, this.#sums)) return false;
-    for (let k = 0; k < count; k++)
-      aggregator.addSum(slots[k]!, this.#sums[k]!, bounds[k + 1]! - bounds[k]!);
-    return true;
-  }
-
-  #addOverlapping(
-    windows: WindowCutter,
-    block: ScanBlock,
-    rows: SelectedRows,
-    { group, origin }: { readonly group: number; readonly origin: number },
-  ): void {
-    const range = this.#range;
+  #addOverlapping(windows: WindowCutter, group: number, origin: number): void {
+    const { range } = this.#inputs;
     const end = range.to;
     let at = range.from;
     let start = windows.first(range.timeAt(at));
@@ -434,12 +331,8 @@ export class AggregateRun implements SlotStates {
       range.to = range.firstAt(windows.end(start), range.from, end);
       const next = windows.next(start);
       at = range.firstAt(next, at, end);
-      if (range.to > range.from) {
-        const slot = this.slot(group, start);
-        this.#addRange(block, rows, slot, origin);
-        for (let i = 0; i < this.calls.length; i++)
-          this.aggregators[i]!.addEnds?.(slot, this.#inputs[i]!, range, { headTo: at, tailFrom });
-      }
+      if (range.to > range.from)
+        this.#feeder.addRange(this.slot(group, start), origin, { headTo: at, tailFrom });
       tailFrom = range.to;
       start = next;
       if (at < end && range.timeAt(at) >= windows.end(start)) {
@@ -448,32 +341,31 @@ export class AggregateRun implements SlotStates {
     }
   }
 
-  /** Adds each run of rows with equal keys to that key's group. */
-  #addByColumn(block: ScanBlock, rows: SelectedRows, group: number, origin: number): void {
-    const { selection, count } = rows;
-    const range = this.#range;
+  /** Adds rows whose groups depend on their values. Returns the number of look-ups. */
+  #addByColumn(tableGroup: number, origin: number): number {
+    const { range } = this.#inputs;
+    const keys = this.fragment.groupBy.map((key) => this.#inputs.ofKey(key));
+    if (this.#blockSlots === undefined) return this.#addRunsOfGroups(keys, tableGroup, origin);
+    const rows = this.#blockSlots.find(keys, range, tableGroup, this.#stretches);
+    if (this.groups.slots > this.#grownSlots) this.#grow(this.groups.slots);
+    if (rows === undefined) this.#feeder.addStretches(this.#stretches, origin);
+    else this.#feeder.addRows(rows, origin);
+    return this.#blockSlots.lookUps;
+  }
+
+  /** For windows that overlap or depend on the rows: cuts each run of one group on its own. */
+  #addRunsOfGroups(keys: readonly KeyVector[], tableGroup: number, origin: number): number {
+    const { range } = this.#inputs;
     const { from, to } = range;
-    const vectors = this.fragment.groupBy.map((key, k) => {
-      if (key.kind !== 'column') return undefined;
-      const column = block.coded?.(key.index) ?? block.column(key.index);
-      if (selection === undefined) return column;
-      const gatherer = (this.#keyGatherers[k] ??= new Gatherer());
-      return column.kind === 'coded'
-        ? gatherer.coded(column, selection, count)
-        : gatherer.vector(column, selection, count);
-    });
     const groups = (rowGroups = grownInts(rowGroups, to));
-    this.groups.groupAll(vectors, from, to, groups, group);
-    if (this.fragment.window === undefined) {
-      this.#stretches.cutByGroup(range, groups, this);
-      return this.#addAllStretches(block, rows, origin);
-    }
+    this.groups.groupAll(keys, from, to, groups, tableGroup);
     for (let row = from, end = from; row < to; row = end) {
       while (end < to && groups[end] === groups[row]) end++;
       range.from = row;
       range.to = end;
-      this.#addGroup(block, rows, groups[row]!, origin);
+      this.#addGroup(groups[row]!, origin);
     }
+    return to - from;
   }
 }
 
@@ -492,18 +384,3 @@ function edgeOf(calls: readonly FunctionCall[]): AggregateRun['edge'] {
 }
 
 const encoder = new TextEncoder();
-const NO_VECTOR: Vector = { kind: 'f64', data: NO_DOUBLES, nullCount: 0 };
-
-/** The input vector of a call for a block. */
-export function inputOf(call: FunctionCall, block: ScanBlock): Vector {
-  if (call.input === NO_INPUT) return NO_VECTOR;
-  if (call.input === TIME_INPUT) return { kind: 'f64', data: block.ts(), nullCount: 0 };
-  return block.column(call.input);
-}
-
-function statsOf(call: FunctionCall, block: ScanBlock): ColumnStats | undefined {
-  if (call.input === NO_INPUT) return undefined;
-  if (call.input !== TIME_INPUT) return block.stats(call.input);
-  const { tsFirst, tsLast } = block;
-  return { nullCount: 0, sum: NaN, min: tsFirst, max: tsLast, first: tsFirst, last: tsLast };
-}

@@ -21,7 +21,8 @@ import type { WindowCutter } from '../../operators/window-cutter.ts';
 import { isIntervalWindow, windowCutter } from '../../operators/window.ts';
 import { MIN_TIME } from '../../types/all-time.ts';
 import type { Scan, ScanBlock } from '../../scan.ts';
-import { inputOf, type AggregateRun } from './aggregate-run.ts';
+import type { AggregateRun } from './aggregate-run.ts';
+import { inputOf } from './block-inputs.ts';
 import { BLOCK_UNITS, type Slice } from '../host/slice.ts';
 import type { FilteredTable } from '../scan/table-list.ts';
 

@@ -10,7 +10,8 @@ import { findFunction } from '../../functions/table.ts';
 import type { LatestRows, LatestSpec, ScanBlock, TableSets } from '../../scan.ts';
 import { STEP_UNITS, type Slice } from '../host/slice.ts';
 import { keyVectors } from '../scan/table-sets.ts';
-import { inputOf, type AggregateRun } from './aggregate-run.ts';
+import type { AggregateRun } from './aggregate-run.ts';
+import { inputOf } from './block-inputs.ts';
 import { STEP_TABLES } from '../../tuning/thresholds.ts';
 
 /** By table; used within one call only. */

@@ -1,15 +1,15 @@
-import { grownInts, type SlotRanges } from '../../functions/aggregator.ts';
-import { NO_DOUBLES, newInts } from '../../functions/short-arrays.ts';
+import { grownInts, type RowSlots, type SlotRanges } from '../../functions/aggregator.ts';
+import { NO_DOUBLES, NO_INTS, newInts } from '../../functions/short-arrays.ts';
 import type { WindowCutter } from '../../operators/window-cutter.ts';
 import type { BlockRange } from '../scan/block-range.ts';
+
+let filled = NO_INTS;
 
 /** Maps a group and a window start to a slot. */
 interface Slots {
   slot(group: number, start: number): number;
   /** As in `AggregateRun`. */
   hasNextSlots(slot: number, step: number, count: number): boolean;
-  /** The slot of a group without windows. */
-  onlySlot(group: number): number;
 }
 
 /**
@@ -69,13 +69,32 @@ export class Stretches implements SlotRanges {
     }
   }
 
-  /** Cuts the range into runs of one group, without windows. `groups` has the group of each row. */
-  cutByGroup({ from, to }: BlockRange, groups: Int32Array, slots: Slots): void {
+  /** Takes `count` stretches that begin at `starts`, of which the last ends at `to`. */
+  takeRuns(starts: Int32Array, runSlots: Int32Array, count: number, to: number): void {
+    if (count >= this.bounds.length) this.#grow(count + 1);
+    const { bounds, slots } = this;
+    for (let k = 0; k < count; k++) {
+      bounds[k] = starts[k]!;
+      slots[k] = runSlots[k]!;
+    }
+    bounds[count] = to;
+    this.count = count;
+  }
+
+  /** Cuts rows into runs of one slot. */
+  cutBySlot({ slots, from, to }: RowSlots): void {
     this.bounds[0] = from;
     this.count = 0;
     for (let row = from + 1; row <= to; row++)
-      if (row === to || groups[row] !== groups[row - 1])
-        this.#add(row, slots.onlySlot(groups[row - 1]!));
+      if (row === to || slots[row] !== slots[row - 1]) this.#add(row, slots[row - 1]!);
+  }
+
+  /** The slot of each row; valid until the thread's next call. */
+  rowSlots(): RowSlots {
+    const { bounds, slots, count } = this;
+    filled = grownInts(filled, bounds[count]!);
+    for (let k = 0; k < count; k++) filled.fill(slots[k]!, bounds[k], bounds[k + 1]);
+    return { slots: filled, from: bounds[0]!, to: bounds[count]! };
   }
 
   /** `count` stretches with consecutive slots, of which the first ends at `to`, and all but the last have `rows` rows. */

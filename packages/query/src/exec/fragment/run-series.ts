@@ -6,7 +6,7 @@ import { findFunction } from '../../functions/table.ts';
 import { BlockRowsFinder, type SelectedRows } from '../../operators/block-rows.ts';
 import { Projector } from '../../operators/project.ts';
 import type { Scan, ScanBlock } from '../../scan.ts';
-import { inputOf } from '../aggregate/aggregate-run.ts';
+import { inputOf } from '../aggregate/block-inputs.ts';
 import { BLOCK_UNITS, Slice } from '../host/slice.ts';
 import { tablesOfFragment, type FilteredTable } from '../scan/table-list.ts';
 

@@ -1,7 +1,16 @@
 import { MAX_BATCH_ROWS } from '@tdnode/common';
 import { grown, grownInts } from '../../functions/aggregator.ts';
 import { NO_DOUBLES, NO_INTS } from '../../functions/short-arrays.ts';
+import { LOOK_UP_ROWS } from '../../operators/dictionary.ts';
 import { KeyTable } from '../../operators/key-table.ts';
+
+/** This many slots stay in the processor's cache. */
+const CACHED_SLOTS = 4096;
+
+/** The hashes of the slots that are being looked up. */
+const hashes = new Int32Array(LOOK_UP_ROWS);
+/** Receives what is read only to bring it into the cache. */
+const fetched = new Int32Array(LOOK_UP_ROWS);
 
 /** Slots arranged by group: those of group `g` are `slots[starts[g], starts[g + 1])`. */
 export interface GroupedSlots {
@@ -28,6 +37,8 @@ export class Groups extends KeyTable {
   #lastSlot = 0;
   /** The greatest slot in (group, window) order. */
   #topSlot = 0;
+  /** Whether `#topSlot` is known. Looking up many slots at once does not keep it. */
+  #knowsTop = true;
 
   /** The number of slots. */
   get slots(): number {
@@ -56,12 +67,62 @@ export class Groups extends KeyTable {
   bytesToGrow(stateBytes: number): number {
     const capacity = this.#slotGroup.length;
     const bytes = this.byteSize + capacity * stateBytes;
-    return this.#slots + MAX_BATCH_ROWS > capacity ? 2 * bytes : bytes + this.textBytes;
+    if (this.#slots + MAX_BATCH_ROWS > capacity) return 2 * bytes;
+    return bytes + this.textBytes + this.tableGrowth(MAX_BATCH_ROWS);
   }
 
   /** The slot of a group without windows, or -1 if it has none yet. */
   onlySlot(group: number): number {
     return group < this.#firstSlot.length ? this.#firstSlot[group]! : -1;
+  }
+
+  /** Replaces the groups `list[from, to)`, which have no windows, with their slots. It creates those if needed. */
+  toOnlySlots(list: Int32Array, from: number, to: number): void {
+    const slots = (this.#firstSlot = grownInts(this.#firstSlot, this.count));
+    const most = Math.min(this.count, this.#slots + to - from);
+    const groups = (this.#slotGroup = grownInts(this.#slotGroup, most));
+    this.#slotWindow = grown(this.#slotWindow, most, 0);
+    let next = this.#slots;
+    for (let i = from; i < to; i++) {
+      const group = list[i]!;
+      if (slots[group]! < 0) {
+        groups[next] = group;
+        slots[group] = next++;
+      }
+      list[i] = slots[group]!;
+    }
+    this.#slots = next;
+    this.#knowsTop = false;
+  }
+
+  /** Like `toOnlySlots`, where `list[i]` comes with the window that starts at `windows[i]`. */
+  toWindowSlots(list: Int32Array, windows: Float64Array, from: number, to: number): void {
+    this.#knowsTop = false;
+    for (let at = from; at < to; at += LOOK_UP_ROWS) {
+      const end = Math.min(to, at + LOOK_UP_ROWS);
+      this.#hashSlots(end - at);
+      this.#fetchSlots(list, windows, at, end);
+      const table = this.#slotTable;
+      for (let i = at; i < end; i++) {
+        const bucket = this.#findSlotBucket(list[i]!, windows[i]!, hashes[i - at]!);
+        if (table[bucket] === 0) table[bucket] = this.#addSlot(list[i]!, windows[i]!) + 1;
+        list[i] = table[bucket]! - 1;
+      }
+      this.#hashed = this.#slots;
+    }
+  }
+
+  /** Fills `hashes`, and reads what the look-ups will need so that the cache misses overlap. */
+  #fetchSlots(list: Int32Array, windows: Float64Array, from: number, to: number): void {
+    const table = this.#slotTable;
+    const count = to - from;
+    for (let i = 0; i < count; i++) hashes[i] = slotHash(list[from + i]!, windows[from + i]!);
+    if (this.#slots < CACHED_SLOTS) return;
+    for (let i = 0; i < count; i++) fetched[i] = table[hashes[i]! & (table.length - 1)]!;
+    for (let i = 0; i < count; i++) {
+      const slot = fetched[i]! - +(fetched[i]! > 0);
+      fetched[i] = this.#slotGroup[slot]! + +(this.#slotWindow[slot] === 0);
+    }
   }
 
   /** Returns the slot of a group's window, creating it if needed. */
@@ -75,8 +136,9 @@ export class Groups extends KeyTable {
     const first = this.onlySlot(group);
     if (first < 0) return this.#addSlot(group, window);
     if (this.#slotWindow[first] === window) return (this.#lastSlot = first);
-    this.#hashSlots();
-    const known = this.#slotTable[this.#findSlotBucket(group, window)]! - 1;
+    this.#hashSlots(0);
+    const bucket = this.#findSlotBucket(group, window, slotHash(group, window));
+    const known = this.#slotTable[bucket]! - 1;
     return known >= 0 ? (this.#lastSlot = known) : this.#addSlot(group, window);
   }
 
@@ -85,7 +147,7 @@ export class Groups extends KeyTable {
    * numbers. Returns false, and does nothing, unless `slot` is both the newest and the greatest.
    */
   appendSlots(slot: number, step: number, count: number): boolean {
-    if (slot !== this.#slots - 1 || slot !== this.#topSlot) return false;
+    if (!this.#knowsTop || slot !== this.#slots - 1 || slot !== this.#topSlot) return false;
     const end = (this.#slots += count);
     const groups = (this.#slotGroup = grownInts(this.#slotGroup, end));
     const windows = (this.#slotWindow = grown(this.#slotWindow, end, 0));
@@ -115,6 +177,7 @@ export class Groups extends KeyTable {
   /** Whether the pair sorts after all existing slots, and so must be new. */
   #isBeyondTop(group: number, window: number): boolean {
     if (this.#slots === 0) return true;
+    if (!this.#knowsTop) return false;
     const top = this.#slotGroup[this.#topSlot]!;
     return group > top || (group === top && window > this.#slotWindow[this.#topSlot]!);
   }
@@ -145,10 +208,10 @@ export class Groups extends KeyTable {
   }
 
   /** The bucket of the slot, or the free bucket where it belongs. */
-  #findSlotBucket(group: number, window: number): number {
+  #findSlotBucket(group: number, window: number, hash: number): number {
     const table = this.#slotTable;
     const mask = table.length - 1;
-    let at = slotHash(group, window) & mask;
+    let at = hash & mask;
     for (let entry = table[at]!; entry !== 0; entry = table[at]!) {
       if (this.#slotWindow[entry - 1] === window && this.#slotGroup[entry - 1] === group) break;
       at = (at + 1) & mask;
@@ -156,17 +219,20 @@ export class Groups extends KeyTable {
     return at;
   }
 
-  /** Inserts the slots created since the last call, growing the table if needed. */
-  #hashSlots(): void {
-    if (this.#slots * 2 >= this.#slotTable.length) {
+  /** Inserts the slots created since the last call, in a table that has room for `extra` more. */
+  #hashSlots(extra: number): void {
+    const needed = (this.#slots + extra) * 2;
+    if (needed >= this.#slotTable.length) {
       let length = Math.max(64, this.#slotTable.length * 2);
-      while (length <= this.#slots * 2) length *= 2;
+      while (length <= needed) length *= 2;
       this.#slotTable = new Int32Array(length);
       this.#hashed = 0;
     }
     for (; this.#hashed < this.#slots; this.#hashed++) {
-      const [group, window] = [this.#slotGroup[this.#hashed]!, this.#slotWindow[this.#hashed]!];
-      this.#slotTable[this.#findSlotBucket(group, window)] = this.#hashed + 1;
+      const group = this.#slotGroup[this.#hashed]!;
+      const window = this.#slotWindow[this.#hashed]!;
+      const bucket = this.#findSlotBucket(group, window, slotHash(group, window));
+      this.#slotTable[bucket] = this.#hashed + 1;
     }
   }
 }

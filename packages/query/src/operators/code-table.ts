@@ -1,0 +1,241 @@
+import { grown, grownLength } from '../functions/aggregator.ts';
+import { NO_DOUBLES, NO_INTS, newInts } from '../functions/short-arrays.ts';
+import { LOOK_UP_ROWS } from './dictionary.ts';
+
+/** The result of a search for a key that is not in the table. */
+export const NO_ENTRY = -1;
+
+/** The codes of a key that its bucket holds. Any others are compared only if those are equal. */
+const CODES_IN_BUCKET = 2;
+/** The two words of the one NaN that stands for all. */
+const NULL_LOW = 0;
+const NULL_HIGH = 0x7ff8_0000;
+const FIRST_BITS = 4;
+/** A table of up to 2¹³ buckets stays in the processor's cache. */
+const CACHED_BITS = 13;
+/** The share of buckets in use. Collisions cost most where cache misses cost nothing. */
+const CACHED_LOAD = 1 / 4;
+const LARGE_LOAD = 2 / 3;
+
+/** The keys that are being looked up, row after row, and the same as 32-bit words. */
+let rowKeys = new Float64Array(0);
+let rowWords = new Int32Array(0);
+/** Where the search for each of them begins. */
+const rowBuckets = new Int32Array(LOOK_UP_ROWS);
+/** Receives what is read only to bring it into the cache. */
+const fetched = new Int32Array(LOOK_UP_ROWS);
+
+/**
+ * Numbers distinct keys, its *entries*, from 0 in order of appearance. A key is a fixed number of
+ * codes, as `KeyColumn` makes them: doubles, never -0, of which all NaNs are equal.
+ *
+ * It is a hash table with open addressing. A bucket is the entry + 1, or 0 if it is free, followed by
+ * the words of the first codes. So a look-up usually reads one place in memory.
+ */
+export class CodeTable {
+  readonly #width: number;
+  /** The words of a bucket. */
+  readonly #stride: number;
+  #codes = NO_DOUBLES;
+  #count = 0;
+  #buckets = NO_INTS;
+  /** There are 2^bits buckets. A hash's highest bits choose one, so a growing table is copied in order. */
+  #bits = FIRST_BITS;
+  /** The entries that the buckets may take. */
+  #capacity = 0;
+
+  constructor(width: number) {
+    this.#width = width;
+    this.#stride = 1 + 2 * Math.min(width, CODES_IN_BUCKET);
+    if (rowKeys.length >= width * LOOK_UP_ROWS) return;
+    rowKeys = new Float64Array(width * LOOK_UP_ROWS);
+    rowWords = new Int32Array(rowKeys.buffer);
+  }
+
+  get count(): number {
+    return this.#count;
+  }
+
+  /** The codes of each entry, entry after entry. */
+  get codes(): Float64Array {
+    return this.#codes;
+  }
+
+  get byteSize(): number {
+    return this.#buckets.byteLength + this.#codes.byteLength;
+  }
+
+  /** The bytes by which the buckets would grow for `extra` more entries. */
+  bucketGrowth(extra: number): number {
+    return this.#count + extra > this.#capacity ? this.#buckets.byteLength : 0;
+  }
+
+  /** Adds an entry of one code that `lookUp` will never be asked for. */
+  append(code: number): number {
+    const entry = this.#count++;
+    if (entry >= this.#codes.length) this.#codes = grown(this.#codes, this.#count, 0);
+    this.#codes[entry] = code;
+    return entry;
+  }
+
+  /**
+   * Writes the entries of `count` keys, at most `LOOK_UP_ROWS`, to `into` from `at` on. Code k of key
+   * i is `columns[k][i]`. A new key is added if `adds` is set, and is otherwise `NO_ENTRY`.
+   */
+  lookUp(
+    columns: readonly Float64Array[],
+    count: number,
+    into: Int32Array,
+    at: number,
+    adds: boolean,
+  ): void {
+    const width = this.#width;
+    this.#reserve(adds ? count : 1);
+    for (let k = 0; k < width; k++) packCodes(columns[k]!, count, k, width);
+    findBuckets(count, width, this.#bits, this.#stride);
+    if (this.#bits > CACHED_BITS) fetchBuckets(this.#buckets, count);
+    if (width === 1) this.#probeSingles(count, into, at, adds);
+    else this.#probeMultiples(count, into, at, adds);
+  }
+
+  #probeSingles(count: number, into: Int32Array, at: number, adds: boolean): void {
+    const buckets = this.#buckets;
+    const words = rowWords;
+    const end = buckets.length;
+    for (let i = 0; i < count; i++) {
+      const low = words[2 * i]!;
+      const high = words[2 * i + 1]!;
+      let bucket = rowBuckets[i]!;
+      let found = buckets[bucket]!;
+      while (((buckets[bucket + 1]! ^ low) | (buckets[bucket + 2]! ^ high)) !== 0 && found !== 0) {
+        bucket = bucket + 3 === end ? 0 : bucket + 3;
+        found = buckets[bucket]!;
+      }
+      into[at + i] = found === 0 && adds ? this.#add(i, bucket) : found - 1;
+    }
+  }
+
+  #probeMultiples(count: number, into: Int32Array, at: number, adds: boolean): void {
+    const buckets = this.#buckets;
+    const words = rowWords;
+    const end = buckets.length;
+    const width = this.#width;
+    for (let i = 0, own = 0; i < count; i++, own += 2 * width) {
+      let bucket = rowBuckets[i]!;
+      let found = buckets[bucket]!;
+      while (found !== 0) {
+        const first =
+          (buckets[bucket + 1]! ^ words[own]!) | (buckets[bucket + 2]! ^ words[own + 1]!);
+        const second =
+          (buckets[bucket + 3]! ^ words[own + 2]!) | (buckets[bucket + 4]! ^ words[own + 3]!);
+        if ((first | second) === 0 && (width === CODES_IN_BUCKET || this.#hasRest(found - 1, i)))
+          break;
+        bucket = bucket + 5 === end ? 0 : bucket + 5;
+        found = buckets[bucket]!;
+      }
+      into[at + i] = found === 0 && adds ? this.#add(i, bucket) : found - 1;
+    }
+  }
+
+  /** Whether an entry has those codes of key `i` that its bucket lacks. */
+  #hasRest(entry: number, i: number): boolean {
+    const width = this.#width;
+    for (let k = CODES_IN_BUCKET; k < width; k++) {
+      const own = this.#codes[entry * width + k]!;
+      const other = rowKeys[i * width + k]!;
+      if (own !== other && (own === own || other === other)) return false;
+    }
+    return true;
+  }
+
+  /** Puts key `i` into a free bucket, and returns its entry. */
+  #add(i: number, bucket: number): number {
+    const width = this.#width;
+    const entry = this.#count++;
+    if (this.#count * width > this.#codes.length)
+      this.#codes = grown(this.#codes, grownLength(entry, this.#count) * width, 0);
+    const codes = this.#codes;
+    for (let k = 0; k < width; k++) codes[entry * width + k] = rowKeys[i * width + k]!;
+    const buckets = this.#buckets;
+    buckets[bucket] = entry + 1;
+    for (let w = 1; w < this.#stride; w++) buckets[bucket + w] = rowWords[2 * i * width + w - 1]!;
+    return entry;
+  }
+
+  #reserve(extra: number): void {
+    const needed = this.#count + extra;
+    if (needed <= this.#capacity) return;
+    while (needed > capacityOf(this.#bits)) this.#bits++;
+    this.#capacity = capacityOf(this.#bits);
+    const smaller = this.#buckets;
+    this.#buckets = newInts(2 ** this.#bits * this.#stride);
+    this.#copyBuckets(smaller);
+  }
+
+  #copyBuckets(smaller: Int32Array): void {
+    const buckets = this.#buckets;
+    const stride = this.#stride;
+    const shift = 32 - this.#bits;
+    for (let from = 0; from < smaller.length; from += stride) {
+      const found = smaller[from]!;
+      if (found === 0) continue;
+      const hash =
+        this.#width > CODES_IN_BUCKET
+          ? this.#hashOfEntry(found - 1)
+          : hashWords(smaller, from + 1, from + stride);
+      let to = (hash >>> shift) * stride;
+      while (buckets[to] !== 0) to = to + stride === buckets.length ? 0 : to + stride;
+      for (let w = 0; w < stride; w++) buckets[to + w] = smaller[from + w]!;
+    }
+  }
+
+  /** Overwrites the first of `rowKeys`. */
+  #hashOfEntry(entry: number): number {
+    const width = this.#width;
+    for (let k = 0; k < width; k++) packCode(this.#codes[entry * width + k]!, k);
+    return hashWords(rowWords, 0, 2 * width);
+  }
+}
+
+function capacityOf(bits: number): number {
+  return Math.floor(2 ** bits * (bits <= CACHED_BITS ? CACHED_LOAD : LARGE_LOAD));
+}
+
+/** Copies code `k` of each key to `rowKeys`. */
+function packCodes(codes: Float64Array, count: number, k: number, width: number): void {
+  for (let i = 0, at = k; i < count; i++, at += width) packCode(codes[i]!, at);
+}
+
+/** Equal codes get equal words. */
+function packCode(code: number, at: number): void {
+  if (code === code) rowKeys[at] = code;
+  else {
+    rowWords[2 * at] = NULL_LOW;
+    rowWords[2 * at + 1] = NULL_HIGH;
+  }
+}
+
+function findBuckets(count: number, width: number, bits: number, stride: number): void {
+  const words = rowWords;
+  const shift = 32 - bits;
+  for (let i = 0, from = 0; i < count; i++, from += 2 * width)
+    rowBuckets[i] = Math.imul(hashWords(words, from, from + 2 * width) >>> shift, stride);
+}
+
+/** Reads the buckets in a loop without branches, so that their cache misses overlap. */
+function fetchBuckets(buckets: Int32Array, count: number): void {
+  for (let i = 0; i < count; i++) fetched[i] = buckets[rowBuckets[i]!]!;
+}
+
+/** Hashes pairs of words. Only the high bits of the result are well mixed. */
+function hashWords(words: Int32Array, from: number, to: number): number {
+  let hash = 0;
+  for (let at = from; at < to; at += 2) {
+    // A small integer has only high bits, which a multiplication does not carry downwards.
+    const high = words[at + 1]!;
+    const pair = words[at]! ^ Math.imul(high ^ (high >>> 16), 0x85ebca6b);
+    hash = Math.imul((hash + pair) | 0, 0x9e3779b1);
+    hash ^= hash >>> 15;
+  }
+  return Math.imul(hash, 0x2c1b3c6d);
+}
