@@ -269,6 +269,8 @@ export const Level = {
   unlistedStatements: 40,
   /** A stored statement may have a `lateral` subquery. */
   lateralJoins: 40,
+  /** An aggregate in a vnode leaves its groups unsorted if their order is not shown. */
+  freeOrder: 40,
   /** Vnodes compute `rate` for groups of several tables. */
   seriesRates: 40,
   /** Vnodes compute `time_bucket` with a zone so that a repeated hour stays two. */

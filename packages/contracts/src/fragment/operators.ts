@@ -3,6 +3,7 @@
  * program, the colId of a column is its position in the operator's input.
  */
 import {
+  advisory,
   bool,
   count,
   f64,
@@ -19,6 +20,7 @@ import {
   type TypeOf,
   type UnionOf,
 } from '@tdnode/codec';
+import { Level } from '../levels.ts';
 import { sqlType, tagValue } from '../values.ts';
 import { aggregateFragment, aggregateShape } from './fragment.ts';
 import { program, type Program } from './program.ts';
@@ -73,6 +75,8 @@ const aggregateOrder = struct({
    * Empty means by time.
    */
   entries: list(struct({ by: oneOf('time', 'value'), descending: bool })),
+  /** Nothing above depends on this order, so the rows may come in any other. */
+  isFree: advisory(Level.freeOrder, bool),
 });
 export type AggregateOrder = TypeOf<typeof aggregateOrder>;
 

@@ -19,7 +19,7 @@ interface AggregateResult {
 
 /** The order of groups that are sorted by their keys. No two vgroups have the same table name. */
 export function groupOrderOf({ order }: AggregateMerge, keys: GroupKeys): SortColumn[] {
-  if (order.groups === 'appearance') return [];
+  if (order.groups === 'appearance' || order.isFree === true) return [];
   const name = keys.findIndex((key) => key?.kind === 'tbname');
   const deciding = name < 0 ? keys : keys.slice(0, name + 1);
   return deciding.map((_, column) => ({ column, descending: order.groups === 'descending' }));

@@ -193,6 +193,7 @@ function orderOfScan(scan: ScanNode): RowOrder {
 }
 
 function orderOfAggregate({ keys, window, order, calls }: AggregateNode): RowOrder {
+  if (order.isFree === true) return UNORDERED;
   const fields = keys.map(({ field }) => field);
   const starts =
     window === undefined ? [] : [{ expr: window.start, descending: order.windowsDescending }];

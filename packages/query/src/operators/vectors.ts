@@ -14,10 +14,10 @@ export const NO_ROW = -1;
 /** Row numbers, which may include `NO_ROW`. */
 export type Selection = Int32Array | Uint32Array;
 
-/** The row numbers below `length`. */
-export function ascending(length: number): Uint32Array {
+/** `length` consecutive row numbers. */
+export function ascending(length: number, first = 0): Uint32Array {
   const rows = new Uint32Array(length);
-  for (let row = 0; row < length; row++) rows[row] = row;
+  for (let i = 0; i < length; i++) rows[i] = first + i;
   return rows;
 }
 
@@ -126,23 +126,30 @@ function repeatBytes(bytes: Uint8Array, start: number, end: number, to: number):
 
 /** Column `at` of all batches as one vector. */
 export function concatColumn(batches: readonly Batch[], at: number, type: SqlType): Vector {
-  const parts = batches.map(({ rows, columns }) => ({ vector: columns[at]!, from: 0, to: rows }));
-  if (isStringType(type)) return concatStrings(parts as readonly Run<StrVector>[]);
-  const rows = batches.reduce((sum, batch) => sum + batch.rows, 0);
+  const runs = batches.map(({ rows, columns }) => ({ vector: columns[at]!, from: 0, to: rows }));
+  return concatRuns(runs, type);
+}
+
+/** Runs of rows of one type as one vector. */
+export function concatRuns(runs: readonly Run<Vector>[], type: SqlType): Vector {
+  if (isStringType(type)) return concatStrings(runs as readonly Run<StrVector>[]);
+  const rows = runs.reduce((sum, { from, to }) => sum + to - from, 0);
   let end = 0;
-  if (parts.every(({ vector }) => vector.kind === 'f64')) {
+  if (runs.every(({ vector }) => vector.kind === 'f64')) {
     const data = new Float64Array(rows);
-    for (const { vector, to } of parts)
-      if (vector.kind === 'f64') data.set(vector.data.subarray(0, to), (end += to) - to);
+    for (const { vector, from, to } of runs) {
+      if (vector.kind === 'f64') data.set(vector.data.subarray(from, to), end);
+      end += to - from;
+    }
     return { kind: 'f64', data, nullCount: -1 };
   }
   const unsigned = isUnsignedType(type);
   const data = new BigInt64Array(rows).fill(unsigned ? -1n : NULL_BIGINT);
-  for (const { vector, to } of parts) {
+  for (const { vector, from, to } of runs) {
     if (vector.kind !== 'str')
-      for (let row = 0; row < to; row++)
-        if (!isNull(vector, row)) data[end + row] = BigInt(vector.data[row]!);
-    end += to;
+      for (let row = from; row < to; row++)
+        if (!isNull(vector, row)) data[end + row - from] = BigInt(vector.data[row]!);
+    end += to - from;
   }
   return { kind: 'i64', data, unsigned, nullCount: -1 };
 }

@@ -81,7 +81,7 @@ export function keyPositionsOf({ fragment, time }: Pick<Aggregate, 'fragment' | 
 
 /** Whether the order of an aggregate's rows depends on that of its input. */
 export function followsAppearance({ shape, order }: AggregateMerge): boolean {
-  return order.groups === 'appearance' && shape.groupBy.length > 0;
+  return order.groups === 'appearance' && order.isFree !== true && shape.groupBy.length > 0;
 }
 
 /** The merge for these fields. `isWhole`: one fragment has all rows of a group. */

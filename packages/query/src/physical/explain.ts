@@ -120,7 +120,8 @@ function operatorText(node: PhysicalNode): string {
 
 function mergeText(merge: Gather['merge']): string {
   if (merge.kind === 'concat') return 'rows';
-  if (merge.kind === 'aggregate') return 'partial aggregates';
+  if (merge.kind === 'aggregate')
+    return merge.order.isFree === true ? 'partial aggregates, unsorted' : 'partial aggregates';
   return `rows, merged ${merge.descending ? 'descending' : 'ascending'}`;
 }
 

@@ -10,6 +10,7 @@ import { differencesInTicks } from './differences-in-ticks.ts';
 import { dropNullKeys } from './drop-null-keys.ts';
 import { filterIntoJoin, pushJoinCondition } from './filter-into-join.ts';
 import { filterIntoScan } from './filter-into-scan.ts';
+import { freeOrderBelowAggregate, freeOrderBelowSort } from './free-order.ts';
 import { liftProjection } from './lift-projection.ts';
 import { limitIntoInput } from './limit-into-input.ts';
 import { narrowOuterJoin } from './narrow-outer-join.ts';
@@ -51,6 +52,11 @@ const RULES: Rules = {
   limit: named({ liftProjection, limitIntoInput }),
 };
 
+const ORDER_RULES: Rules = {
+  aggregate: named({ freeOrderBelowAggregate }),
+  sort: named({ freeOrderBelowSort }),
+};
+
 /** The rules that do not rely on the order of a join's rows, so that its inputs can still be exchanged. */
 export const FILTER_RULES: Rules = {
   ...RULES,
@@ -80,11 +86,15 @@ export function rewriter(exprs: Exprs, rules: Rules): (node: LogicalNode) => Log
   return rewrite;
 }
 
-/** The same with all rules. Buckets become windows last, and the others then go over what that has changed. */
+/**
+ * The same with all rules. Buckets become windows after the others, which then go over what that has
+ * changed. The order of groups is given up last.
+ */
 export function fullRewriter(exprs: Exprs, history: History): (node: LogicalNode) => LogicalNode {
   const rewrite = rewriter(exprs, RULES);
   const withWindows = rewriter(exprs, {
     aggregate: [{ name: 'bucketsIntoWindows', rule: bucketsIntoWindows(history) }],
   });
-  return (node) => rewrite(withWindows(rewrite(node)));
+  const withFreeOrder = rewriter(exprs, ORDER_RULES);
+  return (node) => withFreeOrder(rewrite(withWindows(rewrite(node))));
 }

@@ -12,6 +12,8 @@ const RULE_NAMES = [
   'dropNullKeys',
   'filterIntoJoin',
   'filterIntoScan',
+  'freeOrderBelowAggregate',
+  'freeOrderBelowSort',
   'liftProjection',
   'limitIntoInput',
   'narrowOuterJoin',

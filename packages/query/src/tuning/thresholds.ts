@@ -166,10 +166,20 @@ export const MAX_KNOWN_WINDOWS = new Threshold(100_000, 1, Infinity);
 export const ROLLUP_CHUNK_TABLES = new Threshold(1024, 1, Infinity);
 /** A run of this many equal keys is looked up once. */
 export const MIN_KEY_RUN_ROWS = new Threshold(16, 1, Infinity);
+/** Slots are hashed if fewer windows of one group follow each other on average. */
+export const MIN_GROUP_WINDOWS = new Threshold(2, 0, 1_000_000);
 /** Keys with at most this many combinations in a block are told apart without hashing. */
 export const MAX_KEY_COMBINATIONS = new Threshold(65_536, 0, 4 * MIB);
 /** If times ascend for fewer rows on average, sorting a batch is cheaper than taking each run. */
 export const MIN_ASCENDING_ROWS = new Threshold(8, 0, 1_000_000);
+/** A fragment sends its states at this many slots if nearly every row has made one. */
+export const MAX_SPARSE_SLOTS = new Threshold(60_000, 1, Infinity);
+/** The slots per row from which that counts as nearly every row. */
+export const SPARSE_SLOT_SHARE = new Threshold(3 / 4, 0, 1);
+/** With more slots, states whose order is free are merged by partitions, even if they fit in memory. */
+export const MAX_UNPARTITIONED_SLOTS = new Threshold(500_000, 1, Infinity);
+/** If fewer slots exceed the memory, their states are large, and partitions would not divide them evenly. */
+export const MIN_PARTITIONED_SLOTS = new Threshold(64, 2, Infinity);
 /** Ordered states are turned into results at this many slots. */
 export const SLOTS_AT_ONCE = new Threshold(8192, 1, Infinity);
 /** They are also turned into results at this size. */
@@ -232,6 +242,8 @@ export const MIN_SPILL_BYTES = new Threshold(4 * MIB, 0, Infinity);
 
 /** The states of an aggregate. */
 export const SHARE_OF_SLOTS = new Threshold(3 / 4, TINY_SHARE, 1);
+/** States that wait in partitions. The merge of one partition needs the rest. */
+export const SHARE_OF_PARTITIONED_STATES = new Threshold(1 / 2, TINY_SHARE, 1);
 /** Ordered states, before they are turned into results. */
 export const SHARE_OF_ORDERED_SLOTS = new Threshold(1 / 8, TINY_SHARE, 1);
 /** The rows that wait for an aggregate. The merge of their states needs the rest. */

@@ -26,7 +26,13 @@ import { rowWindows, type RowWindows } from './row-windows.ts';
 import { BLOCK_UNITS } from '../host/slice.ts';
 import { Stretches } from './stretches.ts';
 import { WindowBound } from './window-bound.ts';
-import { MAX_HELD_BYTES, MAX_OWN_SLOTS, SLOTS_PER_CHECK } from '../../tuning/thresholds.ts';
+import {
+  MAX_HELD_BYTES,
+  MAX_OWN_SLOTS,
+  MAX_SPARSE_SLOTS,
+  SLOTS_PER_CHECK,
+  SPARSE_SLOT_SHARE,
+} from '../../tuning/thresholds.ts';
 
 const NO_WINDOW = 0;
 
@@ -77,6 +83,8 @@ export class AggregateRun implements SlotStates {
   readonly #tableKey: TagValue[] = [];
   #grownSlots = 0;
   #checkedSlots = 0;
+  /** The rows that were grouped by their values. */
+  #groupedRows = 0;
   #isOutOfMemory = false;
   /** The memory at which the states are sent. */
   readonly #pieceBytes: number;
@@ -151,6 +159,7 @@ export class AggregateRun implements SlotStates {
     const isHeavy = this.#heldBytes >= Math.min(MAX_HELD_BYTES.value, this.#pieceBytes / 4);
     if ((slots < SLOTS_PER_CHECK.value && !isHeavy) || !this.#canSplit) return false;
     if (isHeavy || (slots >= MAX_OWN_SLOTS.value && this.#hasOwnSlots)) return true;
+    if (this.#isSparse) return true;
     if (slots >= this.#checkedSlots + SLOTS_PER_CHECK.value) {
       this.#checkedSlots = slots;
       const bytes = this.groups.bytesToGrow(this.calls.length * STATE_BYTES) + this.#heldBytes;
@@ -165,6 +174,13 @@ export class AggregateRun implements SlotStates {
     if (pieces === undefined || lookBack !== undefined) return false;
     // The next run takes over the current table's groups, which must be worth the copy.
     return !this.groupsByColumn || this.groups.slots > 2 * this.groups.count;
+  }
+
+  /** Whether rows hardly share slots, so that a table beyond the processor's cache would gain nothing. */
+  get #isSparse(): boolean {
+    const { slots } = this.groups;
+    if (this.#blockSlots === undefined || slots < MAX_SPARSE_SLOTS.value) return false;
+    return slots >= SPARSE_SLOT_SHARE.value * this.#groupedRows;
   }
 
   get #hasOwnSlots(): boolean {
@@ -346,6 +362,7 @@ export class AggregateRun implements SlotStates {
     const { range } = this.#inputs;
     const keys = this.fragment.groupBy.map((key) => this.#inputs.ofKey(key));
     if (this.#blockSlots === undefined) return this.#addRunsOfGroups(keys, tableGroup, origin);
+    this.#groupedRows += range.to - range.from;
     const rows = this.#blockSlots.find(keys, range, tableGroup, this.#stretches);
     if (this.groups.slots > this.#grownSlots) this.#grow(this.groups.slots);
     if (rows === undefined) this.#feeder.addStretches(this.#stretches, origin);

@@ -8,9 +8,11 @@ import {
   type Vector,
 } from '@tdnode/common';
 import { grown, grownInts, grownLength } from '../../functions/aggregator.ts';
-import type { Aggregator } from '../../functions/aggregator.ts';
+import type { Aggregator, RowSlots } from '../../functions/aggregator.ts';
 import { valueOf } from '../../functions/cells.ts';
+import { asNumbers } from '../../functions/ranges.ts';
 import { findFunction, partialColumnsOf } from '../../functions/table.ts';
+import { ascending } from '../../operators/vectors.ts';
 import type { WindowCutter } from '../../operators/window-cutter.ts';
 import { isIntervalWindow, windowCutter } from '../../operators/window.ts';
 import type { AggregateMerge, AggregateShape } from '../../physical/nodes.ts';
@@ -30,13 +32,15 @@ const ORDER_BYTES = 24;
 /** Rows merged, and slots output, between two yield points. */
 export const ROWS_PER_STEP = 64;
 const SLOTS_PER_STEP = 256;
+/** The rows between two yield points if all states are small, and are merged in loops. */
+const ROWS_PER_LONG_STEP = 512;
 
-/** The group of each row of the batch that is being merged. */
-let rowGroups: Int32Array = new Int32Array(0);
+/** The slot of each row of the batch that is being merged. */
+let rowSlots: Int32Array = new Int32Array(0);
 
 /**
  * Merges the partial states of aggregate fragments and produces the result rows, ordered by group
- * and then by window.
+ * and then by window unless their order is free.
  */
 export class AggregateMerger implements SlotStates {
   readonly #shape: AggregateShape;
@@ -51,6 +55,7 @@ export class AggregateMerger implements SlotStates {
   /** For data-dependent windows: the start and end of each slot. */
   readonly #bounds: { starts: Float64Array; ends: Float64Array } | undefined;
   #grownSlots = 0;
+  readonly #rowsPerStep: number;
 
   constructor(merge: AggregateMerge, memory: QueryMemory) {
     const { shape } = merge;
@@ -72,6 +77,10 @@ export class AggregateMerger implements SlotStates {
     });
     this.#partialAt = partialAt;
     this.#companionAt = at;
+    const hasLoops = this.aggregators.every(
+      (one) => one.mergeRows !== undefined && one.heldBytes === undefined,
+    );
+    this.#rowsPerStep = hasLoops ? ROWS_PER_LONG_STEP : ROWS_PER_STEP;
   }
 
   /**
@@ -79,18 +88,15 @@ export class AggregateMerger implements SlotStates {
    * the last one. The caller must then `charge` or `reserve` memory.
    */
   *add(batch: Batch): Generator<number> {
-    const keys = this.#shape.groupBy.length;
     const states = this.aggregators.map((_, i) =>
       batch.columns.slice(this.#partialAt[i], this.#partialAt[i + 1] ?? this.#companionAt),
     );
-    const starts = batch.columns[keys];
-    const windows =
-      this.#shape.window !== undefined && starts?.kind === 'f64' ? starts.data : undefined;
-    for (let from = 0; from < batch.rows; from += ROWS_PER_STEP) {
-      if (from > 0) yield ROWS_PER_STEP;
-      this.#addRows(batch, states, windows, from);
+    for (let from = 0; from < batch.rows; from += this.#rowsPerStep) {
+      const rows = this.#findSlots(batch, from, Math.min(batch.rows, from + this.#rowsPerStep));
+      if (this.#bounds !== undefined) this.#setBounds(this.#bounds, batch, rows);
+      for (let i = 0; i < states.length; i++) this.#mergeStates(i, states[i]!, batch, rows);
+      yield rows.to - from;
     }
-    yield batch.rows % ROWS_PER_STEP || ROWS_PER_STEP;
   }
 
   /** Claims and returns the memory that the states take. Throws TaosError if it is refused. */
@@ -147,60 +153,54 @@ export class AggregateMerger implements SlotStates {
     return bytes;
   }
 
-  #addRows(
-    batch: Batch,
-    states: readonly Vector[][],
-    windows: Float64Array | undefined,
-    from: number,
-  ): void {
-    const to = Math.min(batch.rows, from + ROWS_PER_STEP);
-    const groups = (rowGroups = grownInts(rowGroups, to));
-    this.groups.groupAll(batch.columns.slice(0, this.#shape.groupBy.length), from, to, groups);
-    for (let row = from; row < to; row++) {
-      const slot = this.#slot(groups[row]!, windows?.[row] ?? 0);
-      if (this.#bounds !== undefined) this.#setBounds(this.#bounds, batch, slot, row);
-      this.#addRow(batch, states, slot, row);
-    }
+  /** Creates the slots if needed. */
+  #findSlots({ columns }: Batch, from: number, to: number): RowSlots {
+    const { groupBy, window } = this.#shape;
+    const slots = (rowSlots = grownInts(rowSlots, to));
+    this.groups.groupAll(columns.slice(0, groupBy.length), from, to, slots);
+    if (window === undefined) this.groups.toOnlySlots(slots, from, to);
+    else this.groups.toWindowSlots(slots, asNumbers(columns[groupBy.length]!, from, to), from, to);
+    this.#growStates();
+    return { slots, from, to };
+  }
+
+  #growStates(): void {
+    if (this.groups.slots <= this.#grownSlots) return;
+    this.#grownSlots = grownLength(this.#grownSlots, this.groups.slots);
+    if (this.#slotBytes > this.#claim.bytes) this.#claim.set(this.#slotBytes);
+    for (const aggregator of this.aggregators) aggregator.grow(this.#grownSlots);
   }
 
   #setBounds(
     bounds: { starts: Float64Array; ends: Float64Array },
     { columns }: Batch,
-    slot: number,
-    row: number,
+    { slots, from, to }: RowSlots,
   ): void {
     const at = this.#shape.groupBy.length + 1;
-    bounds.starts = grown(bounds.starts, slot + 1, NaN);
-    // A window that is sent in pieces starts with the first and ends with the last.
-    if (Number.isNaN(bounds.starts[slot]))
-      bounds.starts[slot] = Number(valueOf(columns[at]!, row) ?? NaN);
-    (bounds.ends = grown(bounds.ends, slot + 1, NaN))[slot] = Number(
-      valueOf(columns[at + 1]!, row) ?? NaN,
-    );
+    bounds.starts = grown(bounds.starts, this.groups.slots, NaN);
+    bounds.ends = grown(bounds.ends, this.groups.slots, NaN);
+    for (let row = from; row < to; row++) {
+      const slot = slots[row]!;
+      // A window that is sent in pieces starts with the first and ends with the last.
+      if (Number.isNaN(bounds.starts[slot]))
+        bounds.starts[slot] = Number(valueOf(columns[at]!, row) ?? NaN);
+      bounds.ends[slot] = Number(valueOf(columns[at + 1]!, row) ?? NaN);
+    }
   }
 
-  #addRow(batch: Batch, states: readonly Vector[][], slot: number, row: number): void {
-    const origin = this.#companions.length;
-    for (let i = 0; i < states.length; i++) {
-      const isTaken = this.aggregators[i]!.merge(slot, states[i]!, row, origin);
-      if (!isTaken || i !== this.#shape.companionOf || this.#shape.companions.length === 0)
-        continue;
+  /** Merges the states of call `i`. */
+  #mergeStates(i: number, states: readonly Vector[], batch: Batch, rows: RowSlots): void {
+    const aggregator = this.aggregators[i]!;
+    const { companions, companionOf } = this.#shape;
+    const keepsRows = i === companionOf && companions.length > 0;
+    if (!keepsRows && aggregator.mergeRows?.(states, rows) === true) return;
+    for (let row = rows.from; row < rows.to; row++) {
+      const isTaken = aggregator.merge(rows.slots[row]!, states, row, this.#companions.length);
+      if (!isTaken || !keepsRows) continue;
       this.#companions.push(
-        this.#shape.companions.map((_, c) =>
-          copyOf(valueOf(batch.columns[this.#companionAt + c]!, row)),
-        ),
+        companions.map((_, c) => copyOf(valueOf(batch.columns[this.#companionAt + c]!, row))),
       );
     }
-  }
-
-  #slot(group: number, window: number): number {
-    const slot = this.groups.slot(group, window);
-    if (slot >= this.#grownSlots) {
-      this.#grownSlots = grownLength(this.#grownSlots, slot + 1);
-      if (this.#slotBytes > this.#claim.bytes) this.#claim.set(this.#slotBytes);
-      for (const aggregator of this.aggregators) aggregator.grow(this.#grownSlots);
-    }
-    return slot;
   }
 
   /** Yields the result's batches, and undefined at yield points. */
@@ -208,15 +208,17 @@ export class AggregateMerger implements SlotStates {
     const { groupBy, window } = this.#shape;
     const { outputs, order, dropsEmptyRows, needsInput } = this.#merge;
     // Without keys and windows there is one group, even if it has no rows.
-    if (groupBy.length === 0 && window === undefined && !dropsEmptyRows && !needsInput)
-      this.#slot(this.groups.group([]), 0);
+    if (groupBy.length === 0 && window === undefined && !dropsEmptyRows && !needsInput) {
+      this.groups.slot(this.groups.group([]), 0);
+      this.#growStates();
+    }
     const slots = this.groups.slots;
     if (slots === 0) return;
     const isLong = slots > ROWS_PER_STEP;
     this.charge();
-    const grouped = this.groups.grouped();
+    const grouped = order.isFree === true ? undefined : this.groups.grouped();
     if (isLong) yield undefined;
-    this.#linkWindows(grouped);
+    if (grouped !== undefined) this.#linkWindows(grouped);
     for (const aggregator of this.aggregators) aggregator.settle?.();
     if (isLong) yield undefined;
     const source = new OutputSource(this.aggregators, this.groups, this.#companions, {
@@ -227,13 +229,24 @@ export class AggregateMerger implements SlotStates {
     });
     if (isLong) yield undefined;
     const size = this.#batchRows(columns);
-    const take = (rows: readonly number[]): Batch => {
-      const numbers = new Uint32Array(rows);
-      return {
-        rows: rows.length,
-        columns: outputs.map((output, i) => source.column(output, columns[i]!, numbers)),
-      };
-    };
+    const lists =
+      grouped === undefined ? this.#unorderedRows(size) : this.#orderedRows(grouped, source, size);
+    for (const rows of lists)
+      yield (
+        rows && {
+          rows: rows.length,
+          columns: outputs.map((output, i) => source.column(output, columns[i]!, rows)),
+        }
+      );
+  }
+
+  /** Yields the result's rows, up to `size` at a time, and undefined at yield points. */
+  *#orderedRows(
+    grouped: GroupedSlots,
+    source: OutputSource,
+    size: number,
+  ): Generator<Uint32Array | undefined> {
+    const { order, dropsEmptyRows } = this.#merge;
     const numbers = order.groups === 'appearance' ? undefined : yield* this.groups.ordered();
     if (order.groups === 'descending') numbers?.reverse();
     const waiting: number[] = [];
@@ -246,10 +259,20 @@ export class AggregateMerger implements SlotStates {
         const slot = grouped.slots[order.windowsDescending ? to - 1 - (at - from) : at]!;
         if (Number.isNaN(this.#bounds?.ends[slot])) continue;
         if (!dropsEmptyRows || this.#hasResult(slot)) source.pushRows(slot, order, waiting);
-        while (waiting.length >= size) yield take(waiting.splice(0, size));
+        while (waiting.length >= size) yield new Uint32Array(waiting.splice(0, size));
       }
     }
-    if (waiting.length > 0) yield take(waiting);
+    if (waiting.length > 0) yield new Uint32Array(waiting);
+  }
+
+  /** Like `#orderedRows` for an aggregate whose order is free. Each of its rows is a slot. */
+  *#unorderedRows(size: number): Generator<Uint32Array | undefined> {
+    const { slots } = this.groups;
+    for (let from = 0; from < slots; from += size) {
+      const all = ascending(Math.min(size, slots - from), from);
+      const rows = this.#merge.dropsEmptyRows ? all.filter((slot) => this.#hasResult(slot)) : all;
+      yield rows.length > 0 ? rows : undefined;
+    }
   }
 
   /** Passes each group's windows, in order, to the functions that depend on adjacent windows. */

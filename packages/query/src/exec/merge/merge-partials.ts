@@ -4,9 +4,10 @@
  * The states are merged in memory if they fit. Otherwise they are brought into the order of the
  * result, and merged a few slots at a time. Fragments may send them in that order; others go through
  * a sort, which spills to disk. Ordered states that are complete skip the merge. The large sets
- * of distinct aggregates go to disk first.
+ * of distinct aggregates go to disk first. If the order of the result is free, many states are
+ * divided by hash instead, and merged a partition at a time.
  */
-import { MAX_BATCH_ROWS, batchRows, decodeBatch, type Batch } from '@tdnode/common';
+import { MAX_BATCH_ROWS, batchRows, decodeBatch, type Batch, type SqlType } from '@tdnode/common';
 import { Distinct } from '../../functions/distinct.ts';
 import { findFunction } from '../../functions/table.ts';
 import { sliceBatch } from '../../operators/vectors.ts';
@@ -21,9 +22,12 @@ import { resultOfOneBatch } from './one-batch.ts';
 import { partialBatches } from '../aggregate/partials.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 import { partialTypes, slotKeys, sortPartials } from './sort-partials.ts';
+import { MAX_PARTITION_DEPTH, PARTITIONS, StatePartitions } from './state-partitions.ts';
 import { SpilledSets } from '../rows/spilled-sets.ts';
 import {
   BUDGET_PER_MERGED_ROW,
+  MAX_UNPARTITIONED_SLOTS,
+  MIN_PARTITIONED_SLOTS,
   SHARE_OF_ORDERED_SLOTS,
   SHARE_OF_SLOTS,
   SLOTS_AT_ONCE,
@@ -66,16 +70,17 @@ export async function* mergePartials(
   }
 }
 
-/** The result of states in any order. */
+/** The result of states in any order. `depth` counts how often they were divided into partitions. */
 export async function* mergeStates(
   merge: AggregateMerge,
   columns: readonly PlanColumn[],
   states: AsyncGenerator<Batch>,
   host: Host,
+  depth = 0,
 ): AsyncGenerator<Batch> {
   const merging = new Merging(merge, columns, host);
   try {
-    yield* merging.ofAny(states);
+    yield* merging.ofAny(states, depth);
   } finally {
     merging.close();
   }
@@ -157,12 +162,15 @@ class Merging {
   }
 
   /** The result of states in any order. */
-  async *ofAny(input: AsyncGenerator<Batch>): AsyncGenerator<Batch> {
+  async *ofAny(input: AsyncGenerator<Batch>, depth: number): AsyncGenerator<Batch> {
     const host = this.#host;
     const partials = this.#withinBudget(input);
     for await (const batch of partials) {
       await this.#add(batch);
-      if (this.#merger.reserve(host.memory.budgetBytes * SHARE_OF_SLOTS.value)) continue;
+      const fits = this.#merger.reserve(host.memory.budgetBytes * SHARE_OF_SLOTS.value);
+      if (depth < MAX_PARTITION_DEPTH && this.#needsPartitions(fits))
+        return yield* this.#ofPartitions(partials, partialTypes(this.#merge.shape, batch), depth);
+      if (fits) continue;
       // Only another thread may have the disk.
       host.expect?.(Infinity);
       if (this.#spillSets() && this.#merger.reserve(host.memory.budgetBytes * SHARE_OF_SLOTS.value))
@@ -176,6 +184,38 @@ class Merging {
       }
     }
     yield* this.#results();
+  }
+
+  #needsPartitions(fitsInMemory: boolean): boolean {
+    // Sets on disk belong to the slots of this merge.
+    if (this.#merge.order.isFree !== true || this.#sets?.isEmpty === false) return false;
+    const { slots } = this.#merger.groups;
+    if (fitsInMemory) return slots > MAX_UNPARTITIONED_SLOTS.value;
+    return this.#host.newFile !== undefined && slots >= MIN_PARTITIONED_SLOTS.value;
+  }
+
+  /** The result of the states that have been merged and of the remaining ones, in no order. */
+  async *#ofPartitions(
+    rest: AsyncIterable<Batch>,
+    types: readonly SqlType[],
+    depth: number,
+  ): AsyncGenerator<Batch> {
+    const host = this.#host;
+    // Only another thread may have the disk.
+    host.expect?.(Infinity);
+    const partitions = new StatePartitions(types, slotKeys(this.#merge).length, depth, host);
+    try {
+      for (const states of [this.#takeStates(), rest])
+        for await (const batch of states) {
+          await partitions.add(batch);
+          if (host.isDue()) await host.pause();
+        }
+      await partitions.seal();
+      for (let partition = 0; partition < PARTITIONS; partition++)
+        yield* mergeStates(this.#merge, this.#columns, partitions.read(partition), host, depth + 1);
+    } finally {
+      partitions.close();
+    }
   }
 
   /** The result of states that are in its order. */

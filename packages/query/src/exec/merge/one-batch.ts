@@ -29,6 +29,7 @@ export function resultOfOneBatch(
   const { rows, columns: states } = batch;
   const columns = rows === 0 ? undefined : resultOfComplete(merge, batch)?.columns;
   if (columns === undefined) return undefined;
+  if (order.isFree === true) return [{ rows, columns, memory: bytes }];
   const starts = window === undefined ? undefined : (states[groupBy.length] as F64Vector);
   if (groupBy.length === 0 && !order.windowsDescending && isAscending(starts?.data, 0, rows))
     return [{ rows, columns, memory: bytes }];

@@ -2,6 +2,7 @@
 import { SqlType, isUnsignedType, type Batch, type F64Vector } from '@tdnode/common';
 import { partialColumnsOf } from '../../functions/table.ts';
 import { isIntervalWindow } from '../../operators/window.ts';
+import { followsAppearance } from '../../physical/aggregate-shape.ts';
 import type { AggregateMerge, AggregateShape, SortColumn } from '../../physical/nodes.ts';
 import { RowOrder } from '../../sort/row-order.ts';
 import { typeOf } from '../aggregate/partials.ts';
@@ -42,7 +43,7 @@ export function sortPartials(
   const keys = slotKeys(merge);
   const shown = types.map((_, column) => column);
   const groupKeys = keys.slice(0, merge.shape.groupBy.length);
-  if (merge.order.groups !== 'appearance' || groupKeys.length === 0)
+  if (!followsAppearance(merge))
     return sortRows(partials, { keys, types, shown, limit: undefined }, host);
   // Number the rows, find the first number of each group, and sort by that.
   const number = { column: types.length, descending: false };

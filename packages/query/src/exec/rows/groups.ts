@@ -3,6 +3,7 @@ import { grown, grownInts } from '../../functions/aggregator.ts';
 import { NO_DOUBLES, NO_INTS } from '../../functions/short-arrays.ts';
 import { LOOK_UP_ROWS } from '../../operators/dictionary.ts';
 import { KeyTable } from '../../operators/key-table.ts';
+import { MIN_GROUP_WINDOWS } from '../../tuning/thresholds.ts';
 
 /** This many slots stay in the processor's cache. */
 const CACHED_SLOTS = 4096;
@@ -97,6 +98,11 @@ export class Groups extends KeyTable {
 
   /** Like `toOnlySlots`, where `list[i]` comes with the window that starts at `windows[i]`. */
   toWindowSlots(list: Int32Array, windows: Float64Array, from: number, to: number): void {
+    if (countChanges(list, from, to) * MIN_GROUP_WINDOWS.value < to - from) {
+      // A group's windows follow each other, and `slot` finds those without hashing.
+      for (let i = from; i < to; i++) list[i] = this.slot(list[i]!, windows[i]!);
+      return;
+    }
     this.#knowsTop = false;
     for (let at = from; at < to; at += LOOK_UP_ROWS) {
       const end = Math.min(to, at + LOOK_UP_ROWS);
@@ -235,6 +241,13 @@ export class Groups extends KeyTable {
       this.#slotTable[bucket] = this.#hashed + 1;
     }
   }
+}
+
+/** How many elements of `list[from, to)` differ from the one before them. */
+function countChanges(list: Int32Array, from: number, to: number): number {
+  let changes = 0;
+  for (let i = from + 1; i < to; i++) changes += +(list[i] !== list[i - 1]);
+  return changes;
 }
 
 /** Sorts indexes by their values in `numbers`. They are usually sorted already. */
