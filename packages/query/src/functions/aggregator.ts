@@ -308,7 +308,9 @@ const SHORT = 1024;
 
 /** The new length of an array that must grow to at least `slots`. */
 export function grownLength(length: number, slots: number): number {
-  return Math.max(slots, length * (length < SHORT ? 4 : 2), 16);
+  const least = Math.max(slots, length * (length < SHORT ? 4 : 2), 16);
+  // Long arrays have few different lengths, so that an `ArrayArena` can reuse them.
+  return least <= SHORT ? least : 2 ** Math.ceil(Math.log2(least));
 }
 
 /** The array if it has at least `slots` elements; otherwise a longer copy, padded with `empty`. */

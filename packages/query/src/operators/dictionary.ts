@@ -1,4 +1,5 @@
 import { isNullString, type StrVector } from '@tdnode/common';
+import { newBytes } from '../functions/short-arrays.ts';
 import { copyBytes, hashBytes, haveSameBytes, viewOf } from './byte-words.ts';
 import { firstBucket, nextBucket, withEntry } from './hash-buckets.ts';
 
@@ -26,10 +27,10 @@ const fetched = new Uint32Array(LOOK_UP_ROWS);
  * collector.
  */
 export class Dictionary {
-  #bytes = new Uint8Array(256);
+  #bytes: Uint8Array = new Uint8Array(256);
   #view = viewOf(this.#bytes);
   /** The start of each string, followed by the end of the last. */
-  #starts = new Uint32Array(17);
+  #starts: Uint32Array = new Uint32Array(16);
   /** A table of `hash-buckets.ts`. */
   #table: Int32Array = new Int32Array(64);
   #size = 0;
@@ -136,7 +137,7 @@ export class Dictionary {
   #append(source: DataView, from: number, to: number): void {
     const id = this.#size;
     if (id + 1 === this.#starts.length) {
-      const starts = new Uint32Array(id * 2 + 1);
+      const starts = new Uint32Array(newBytes(2 * this.#starts.byteLength).buffer);
       starts.set(this.#starts);
       this.#starts = starts;
     }
@@ -149,7 +150,7 @@ export class Dictionary {
   #reserve(length: number): number {
     const start = this.#starts[this.#size]!;
     if (start + length <= this.#bytes.length) return start;
-    const larger = new Uint8Array(2 ** Math.ceil(Math.log2(start + length)));
+    const larger = newBytes(2 ** Math.ceil(Math.log2(start + length)));
     larger.set(this.#bytes.subarray(0, start));
     this.#bytes = larger;
     this.#view = viewOf(larger);

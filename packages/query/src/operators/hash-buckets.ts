@@ -3,6 +3,7 @@
  * the entry's hash, and its number + 1, or 0 if the bucket is free. The length is a power of two,
  * and at most half of the buckets are used.
  */
+import { newInts } from '../functions/short-arrays.ts';
 
 export function firstBucket(table: Int32Array, hash: number): number {
   return (hash << 1) & (table.length - 1);
@@ -17,7 +18,7 @@ export function withEntry(table: Int32Array, at: number, hash: number, entry: nu
   table[at] = hash;
   table[at + 1] = entry + 1;
   if ((entry + 1) * 4 <= table.length) return table;
-  const larger = new Int32Array(table.length * 2);
+  const larger = newInts(table.length * 2);
   for (let from = 0; from < table.length; from += 2) {
     if (table[from + 1] === 0) continue;
     let to = firstBucket(larger, table[from]!);

@@ -7,8 +7,9 @@ import {
   type RowWindow,
   type ScanPart,
 } from '@tdnode/contracts';
-import { grown, grownInts, grownLength, type Aggregator } from '../../functions/aggregator.ts';
-import { NO_DOUBLES, NO_INTS } from '../../functions/short-arrays.ts';
+import { grown, grownLength, type Aggregator } from '../../functions/aggregator.ts';
+import { ArrayArena } from '../../functions/array-arena.ts';
+import { NO_DOUBLES, NO_INTS, scratchInts } from '../../functions/short-arrays.ts';
 import { findFunction } from '../../functions/table.ts';
 import type { SelectedRows } from '../../operators/block-rows.ts';
 import type { KeyVector } from '../../operators/key-table.ts';
@@ -93,6 +94,7 @@ export class AggregateRun implements SlotStates {
   readonly #inputs = new BlockInputs();
   readonly #stretches = new Stretches();
   readonly #feeder: CallFeeder;
+  readonly #arena = new ArrayArena();
 
   constructor(fragment: AggregateFragment, claim: Claim) {
     this.fragment = fragment;
@@ -192,8 +194,8 @@ export class AggregateRun implements SlotStates {
   }
 
   /**
-   * Returns an empty run for the remaining rows. In the middle of a table, `tableGroup` is its
-   * `groupOf`, and its open data-dependent windows continue in the new run.
+   * Closes this run, and returns an empty one for the remaining rows. In the middle of a table,
+   * `tableGroup` is its `groupOf`, and its open data-dependent windows continue in the new run.
    */
   next(tableGroup?: number): AggregateRun {
     const next = new AggregateRun(this.fragment, this.claim);
@@ -201,7 +203,13 @@ export class AggregateRun implements SlotStates {
       const key = this.fragment.groupBy.map((_, k) => this.groups.key(group, k));
       next.#rowWindows[next.groups.group(key)] = this.#rowWindows[group];
     }
+    this.close();
     return next;
+  }
+
+  /** Follows the last use of the states, whose memory may then be reused. */
+  close(): void {
+    this.#arena.release();
   }
 
   companion(index: number, origin: number, time: number): TagValue {
@@ -226,7 +234,9 @@ export class AggregateRun implements SlotStates {
   #grow(slots: number): void {
     this.#grownSlots = grownLength(this.#grownSlots, slots);
     this.#updateClaim();
-    for (const aggregator of this.aggregators) aggregator.grow(this.#grownSlots);
+    this.#arena.record(() => {
+      for (const aggregator of this.aggregators) aggregator.grow(this.#grownSlots);
+    });
   }
 
   /** Like `slot`, for a fragment without windows. */
@@ -361,20 +371,21 @@ export class AggregateRun implements SlotStates {
   #addByColumn(tableGroup: number, origin: number): number {
     const { range } = this.#inputs;
     const keys = this.fragment.groupBy.map((key) => this.#inputs.ofKey(key));
-    if (this.#blockSlots === undefined) return this.#addRunsOfGroups(keys, tableGroup, origin);
+    const blockSlots = this.#blockSlots;
+    if (blockSlots === undefined) return this.#addRunsOfGroups(keys, tableGroup, origin);
     this.#groupedRows += range.to - range.from;
-    const rows = this.#blockSlots.find(keys, range, tableGroup, this.#stretches);
+    const rows = this.#arena.record(() => blockSlots.find(keys, range, tableGroup, this.#stretches));
     if (this.groups.slots > this.#grownSlots) this.#grow(this.groups.slots);
     if (rows === undefined) this.#feeder.addStretches(this.#stretches, origin);
     else this.#feeder.addRows(rows, origin);
-    return this.#blockSlots.lookUps;
+    return blockSlots.lookUps;
   }
 
   /** For windows that overlap or depend on the rows: cuts each run of one group on its own. */
   #addRunsOfGroups(keys: readonly KeyVector[], tableGroup: number, origin: number): number {
     const { range } = this.#inputs;
     const { from, to } = range;
-    const groups = (rowGroups = grownInts(rowGroups, to));
+    const groups = (rowGroups = scratchInts(rowGroups, to));
     this.groups.groupAll(keys, from, to, groups, tableGroup);
     for (let row = from, end = from; row < to; row = end) {
       while (end < to && groups[end] === groups[row]) end++;

@@ -1,6 +1,6 @@
 import type { Vector } from '@tdnode/common';
-import { grownInts, type RowRange, type RowSlots } from '../../functions/aggregator.ts';
-import { NO_INTS } from '../../functions/short-arrays.ts';
+import type { RowRange, RowSlots } from '../../functions/aggregator.ts';
+import { NO_INTS, scratchInts } from '../../functions/short-arrays.ts';
 import { Gatherer } from '../../operators/gather.ts';
 import { takeRows } from '../../operators/vectors.ts';
 import { Stretches } from './stretches.ts';
@@ -57,10 +57,10 @@ export class ArrangedRows implements RowRange {
 /** Gives each slot a stretch, whose length it leaves in `stretchStarts`. Returns their number. */
 function countRowsBySlot({ slots, from, to }: RowSlots): number {
   const size = 2 ** Math.ceil(Math.log2(2 * (to - from)));
-  const buckets = (table = grownInts(table, size)).fill(-1, 0, size);
-  const stretches = (rowStretches = grownInts(rowStretches, to));
-  const owners = (stretchSlots = grownInts(stretchSlots, to - from));
-  const lengths = (stretchStarts = grownInts(stretchStarts, to - from));
+  const buckets = (table = scratchInts(table, size)).fill(-1, 0, size);
+  const stretches = (rowStretches = scratchInts(rowStretches, to));
+  const owners = (stretchSlots = scratchInts(stretchSlots, to - from));
+  const lengths = (stretchStarts = scratchInts(stretchStarts, to - from));
   const shift = Math.clz32(size) + 1;
   let count = 0;
   for (let row = from; row < to; row++) {

@@ -1,5 +1,5 @@
-import { grown, grownInts, type RowSlots } from '../../functions/aggregator.ts';
-import { NO_DOUBLES, NO_INTS } from '../../functions/short-arrays.ts';
+import { grown, type RowSlots } from '../../functions/aggregator.ts';
+import { NO_DOUBLES, NO_INTS, scratchDoubles, scratchInts } from '../../functions/short-arrays.ts';
 import type { KeyVector } from '../../operators/key-table.ts';
 import type { WindowCutter } from '../../operators/window-cutter.ts';
 import type { Groups } from '../rows/groups.ts';
@@ -68,8 +68,8 @@ export class BlockSlots {
     runs: Stretches,
   ): RowSlots | undefined {
     const { from, to } = range;
-    rowSlots = grownInts(rowSlots, to);
-    firsts = grownInts(firsts, to + 1);
+    rowSlots = scratchInts(rowSlots, to);
+    firsts = scratchInts(firsts, to + 1);
     const { bounds, count: windows } = this.#cutWindows(range);
 
     const runCount = listKeyRuns(keys, bounds, windows, firsts);
@@ -97,12 +97,12 @@ export class BlockSlots {
   /** Fills `firstSlots` for `count` of `firsts`. */
   #lookUpFirsts(keys: readonly KeyVector[], count: number, tableGroup: number): void {
     this.lookUps = count;
-    firstSlots = grownInts(firstSlots, count);
+    firstSlots = scratchInts(firstSlots, count);
     this.#groups.groupListed(keys, firsts, count, firstSlots, tableGroup);
     if (this.#cutter === undefined) return this.#groups.toOnlySlots(firstSlots, 0, count);
     const { bounds } = this.#windows;
     const { starts } = this.#starts;
-    firstWindows = grown(firstWindows, count, 0);
+    firstWindows = scratchDoubles(firstWindows, count);
     for (let i = 0, window = 0; i < count; i++) {
       while (firsts[i]! >= bounds[window + 1]!) window++;
       firstWindows[i] = starts[window]!;
@@ -116,7 +116,7 @@ export class BlockSlots {
     if (this.#cutter === undefined) return this.#groups.toOnlySlots(rowSlots, from, to);
     const { bounds, count } = this.#windows;
     const { starts } = this.#starts;
-    firstWindows = grown(firstWindows, to, 0);
+    firstWindows = scratchDoubles(firstWindows, to);
     for (let window = 0; window < count; window++)
       firstWindows.fill(starts[window]!, bounds[window], bounds[window + 1]);
     this.#groups.toWindowSlots(rowSlots, firstWindows, from, to);

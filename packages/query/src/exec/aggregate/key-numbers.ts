@@ -4,8 +4,7 @@
  * digits of an index into a small array.
  */
 import { maxNumber, minNumber } from '@tdnode/kernels';
-import { grownInts } from '../../functions/aggregator.ts';
-import { NO_INTS } from '../../functions/short-arrays.ts';
+import { NO_INTS, scratchInts } from '../../functions/short-arrays.ts';
 import type { KeyVector } from '../../operators/key-table.ts';
 import { MAX_KEY_COMBINATIONS } from '../../tuning/thresholds.ts';
 
@@ -27,7 +26,7 @@ let combined = NO_INTS;
  * need not be cleared: any number from before the current window is outdated.
  */
 let serials = NO_INTS;
-let nextSerial = 0;
+let nextSerial = 1;
 let hasRareKeys = true;
 
 /**
@@ -46,10 +45,10 @@ export function numberKeys(
   const to = bounds[windows]!;
   const rowCodes = combineKeys(keys, from, to);
   if (rowCodes === undefined) return 0;
-  serials = grownInts(serials, rowCodes.size);
+  serials = scratchInts(serials, rowCodes.size);
   if (nextSerial > LAST_SERIAL) {
-    serials.fill(-1);
-    nextSerial = 0;
+    serials.fill(0);
+    nextSerial = 1;
   }
   const number = hasRareKeys ? numberRareKeys : numberFrequentKeys;
   let count = 0;
@@ -117,8 +116,8 @@ function combineKeys(keys: readonly KeyVector[], from: number, to: number): RowC
   let result: RowCodes | undefined;
   for (const key of keys) {
     if (key === undefined) continue;
-    digits = grownInts(digits, to);
-    combined = grownInts(combined, to);
+    digits = scratchInts(digits, to);
+    combined = scratchInts(combined, to);
     const maxSize = limit / (result?.size ?? 1);
     let own: RowCodes | undefined;
     if (key.kind === 'coded') own = key;

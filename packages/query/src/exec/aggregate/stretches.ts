@@ -1,5 +1,5 @@
 import { grownInts, type RowSlots, type SlotRanges } from '../../functions/aggregator.ts';
-import { NO_DOUBLES, NO_INTS, newInts } from '../../functions/short-arrays.ts';
+import { NO_DOUBLES, NO_INTS, newInts, scratchInts } from '../../functions/short-arrays.ts';
 import type { WindowCutter } from '../../operators/window-cutter.ts';
 import type { BlockRange } from '../scan/block-range.ts';
 
@@ -92,7 +92,7 @@ export class Stretches implements SlotRanges {
   /** The slot of each row; valid until the thread's next call. */
   rowSlots(): RowSlots {
     const { bounds, slots, count } = this;
-    filled = grownInts(filled, bounds[count]!);
+    filled = scratchInts(filled, bounds[count]!);
     for (let k = 0; k < count; k++) filled.fill(slots[k]!, bounds[k], bounds[k + 1]);
     return { slots: filled, from: bounds[0]!, to: bounds[count]! };
   }

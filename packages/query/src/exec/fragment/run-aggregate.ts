@@ -46,6 +46,7 @@ export function* runAggregate(
   yield* canSort && run.groups.slots > FEW_GROUPS.value
     ? emitInOrder(run, order)
     : emitPartials(run, hasSentPiece);
+  run.close();
 }
 
 /** Whether each group has one small state, so that all can be put in order at the end. */

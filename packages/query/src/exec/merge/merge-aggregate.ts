@@ -7,10 +7,12 @@ import {
   type TagValue,
   type Vector,
 } from '@tdnode/common';
-import { grown, grownInts, grownLength } from '../../functions/aggregator.ts';
+import { grown, grownLength } from '../../functions/aggregator.ts';
 import type { Aggregator, RowSlots } from '../../functions/aggregator.ts';
+import { ArrayArena } from '../../functions/array-arena.ts';
 import { valueOf } from '../../functions/cells.ts';
 import { asNumbers } from '../../functions/ranges.ts';
+import { scratchInts } from '../../functions/short-arrays.ts';
 import { findFunction, partialColumnsOf } from '../../functions/table.ts';
 import { ascending } from '../../operators/vectors.ts';
 import type { WindowCutter } from '../../operators/window-cutter.ts';
@@ -56,6 +58,7 @@ export class AggregateMerger implements SlotStates {
   readonly #bounds: { starts: Float64Array; ends: Float64Array } | undefined;
   #grownSlots = 0;
   readonly #rowsPerStep: number;
+  readonly #arena = new ArrayArena();
 
   constructor(merge: AggregateMerge, memory: QueryMemory) {
     const { shape } = merge;
@@ -92,10 +95,11 @@ export class AggregateMerger implements SlotStates {
       batch.columns.slice(this.#partialAt[i], this.#partialAt[i + 1] ?? this.#companionAt),
     );
     for (let from = 0; from < batch.rows; from += this.#rowsPerStep) {
-      const rows = this.#findSlots(batch, from, Math.min(batch.rows, from + this.#rowsPerStep));
+      const to = Math.min(batch.rows, from + this.#rowsPerStep);
+      const rows = this.#arena.record(() => this.#findSlots(batch, from, to));
       if (this.#bounds !== undefined) this.#setBounds(this.#bounds, batch, rows);
       for (let i = 0; i < states.length; i++) this.#mergeStates(i, states[i]!, batch, rows);
-      yield rows.to - from;
+      yield to - from;
     }
   }
 
@@ -117,6 +121,11 @@ export class AggregateMerger implements SlotStates {
   /** Gives back the memory. The merger must not be used afterwards. */
   release(): void {
     this.#claim.set(0);
+  }
+
+  /** Lets the arrays be reused. The results are copies, but partial states must no longer be needed. */
+  recycle(): void {
+    this.#arena.release();
   }
 
   boundsOf(slot: number): readonly [start: number, end: number] {
@@ -156,7 +165,7 @@ export class AggregateMerger implements SlotStates {
   /** Creates the slots if needed. */
   #findSlots({ columns }: Batch, from: number, to: number): RowSlots {
     const { groupBy, window } = this.#shape;
-    const slots = (rowSlots = grownInts(rowSlots, to));
+    const slots = (rowSlots = scratchInts(rowSlots, to));
     this.groups.groupAll(columns.slice(0, groupBy.length), from, to, slots);
     if (window === undefined) this.groups.toOnlySlots(slots, from, to);
     else this.groups.toWindowSlots(slots, asNumbers(columns[groupBy.length]!, from, to), from, to);

@@ -205,11 +205,10 @@ class Merging {
     host.expect?.(Infinity);
     const partitions = new StatePartitions(types, slotKeys(this.#merge).length, depth, host);
     try {
-      for (const states of [this.#takeStates(), rest])
-        for await (const batch of states) {
-          await partitions.add(batch);
-          if (host.isDue()) await host.pause();
-        }
+      const merged = this.#merger;
+      for (const batch of this.#takeStates()) await partitions.add(batch);
+      merged.recycle();
+      for await (const batch of rest) await partitions.add(batch);
       await partitions.seal();
       for (let partition = 0; partition < PARTITIONS; partition++)
         yield* mergeStates(this.#merge, this.#columns, partitions.read(partition), host, depth + 1);
@@ -298,6 +297,7 @@ class Merging {
       if (batch !== undefined) yield batch;
       else if (isDue()) await pause();
     this.#merger.release();
+    this.#merger.recycle();
   }
 
   async *#takeResults(): AsyncGenerator<Batch> {

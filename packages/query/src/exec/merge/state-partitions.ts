@@ -70,8 +70,10 @@ export class StatePartitions {
     this.#claim = host.memory.claim();
   }
 
+  /** Copies the states. */
   async add(states: Batch): Promise<void> {
     if (states.rows === 0) return;
+    if (this.#host.isDue()) await this.#host.pause();
     const starts = new Int32Array(PARTITIONS + 1);
     const batch = takeBatch(states, arrangeByHash(this.#hashesOf(states), this.#depth, starts));
     const size = batchBytes(batch);
