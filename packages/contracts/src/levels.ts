@@ -269,7 +269,7 @@ export const Level = {
   unlistedStatements: 40,
   /** A stored statement may have a `lateral` subquery. */
   lateralJoins: 40,
-  /** An aggregate in a vnode leaves its groups unsorted if their order is not shown. */
+  /** Vnodes are told where the order of an aggregate's groups does not matter. */
   freeOrder: 40,
   /** Vnodes compute `rate` for groups of several tables. */
   seriesRates: 40,

@@ -21,12 +21,33 @@ const rows = Array.from({ length: DEVICES }, (_, device) =>
 );
 type Row = (typeof rows)[number][number];
 
+const halfOf = ({ device }: Row): number => Number(device >= 90);
+const windowOf = ({ t }: Row): number => Math.floor(t / WINDOW);
+/** Each key is a number that sorts like the groups. */
+const BY_COLUMN: [clause: string, keyOf: (row: Row) => number][] = [
+  ['group by v', ({ v }) => v],
+  ['group by half, v', (row) => halfOf(row) * 1000 + row.v],
+  [`partition by v interval(${WINDOW}a)`, (row) => row.v * 10 + windowOf(row)],
+  [
+    `partition by v, half interval(${WINDOW}a)`,
+    (row) => row.v * 100 + halfOf(row) * 10 + windowOf(row),
+  ],
+];
+
+function countsAndSums(selected: readonly Row[], keyOf: (row: Row) => number): unknown[][] {
+  const keys = [...new Set(selected.map(keyOf))].sort((a, b) => a - b);
+  return keys.map((key) => {
+    const own = selected.filter((row) => keyOf(row) === key);
+    return [own.length, own.length * own[0]!.v];
+  });
+}
+
 test.each([
   ['ms', 1n],
   ['ns', 1_000_000n],
 ])('regular and irregular runs are cut into the right windows: %s', async (precision, scale) => {
   const clock = new ManualClock();
-  const { server } = await openWithTables(clock, 'vgroups 1');
+  const { server } = await openWithTables(clock, 'vgroups 1', { compatibleWith: 3 });
   onTestFinished(() => server.close());
   const at = (t: number): bigint => BigInt(clock.now() - (clock.now() % 1000) - 1000 + t) * scale;
   await server.sql(`create database f precision '${precision}' vgroups 1`);
@@ -63,11 +84,14 @@ test.each([
         }),
       );
       const found = await server.sql(
-        `select count(*), sum(v), max(v) from f.m where ${filter} and ts >= ${at(from)} and ts < ${at(to)} interval(${WINDOW}a) group by half`,
+        `select count(*), sum(v), max(v), half from f.m where ${filter} and ts >= ${at(from)} and ts < ${at(to)} partition by half interval(${WINDOW}a)`,
       );
-      expect(
-        found.map((row) => row.slice(-4)),
-        `${filter}, ${from} to ${to}`,
-      ).toEqual(expected);
+      expect(found, `${filter}, ${from} to ${to}`).toEqual(expected);
+      const where = `where ${filter} and ts >= ${at(from)} and ts < ${at(to)}`;
+      for (const [clause, keyOf] of BY_COLUMN) {
+        const text = `select count(*), sum(v) from f.m ${where} ${clause}`;
+        const groups = await server.sql(text);
+        expect(groups, text).toEqual(countsAndSums(selected, keyOf));
+      }
     }
 });

@@ -90,6 +90,12 @@ test.each<[dialect: number, sql: string]>([
     'select * from m pivot (sum(v), last(s), max(u) for g in (0, 2, 5, 7, 8, 9, 10, 11) group by time_bucket(2s, ts))',
   ],
   [3, `select * from m pivot (count(*) for v in (${[...Array(16).keys()].join()}) group by s)`],
+  // The groups of these are merged by partitions, and their keys break the ties.
+  [3, 'select s, count(*) n, max(u), last(k) from m group by s order by n desc limit 30000'],
+  [3, 'select u, v, count(*) n, avg(k) from m group by u, v order by n'],
+  [3, 'select k, max(v) x, ts, s from m group by k order by x limit 20000'],
+  [3, 'select z, _wstart, sum(v) x from m partition by z interval(1s) order by x desc'],
+  [3, 'select k, median(v) x, count(distinct s) from m group by k order by x'],
   [3, 'select s, k from long union select s, k from m'],
   [3, 'select s, z from long except select s, z from m where g <> 5'],
   [3, 'select s, z from m except select s, z from d'],

@@ -315,6 +315,8 @@ export const fragments = {
     /** The coarsest first. */
     rollups: since(Level.rollups, list(rollupRead)),
     ...rescaled,
+    /** The order in which groups by a column appear does not matter, so tables may be read in any order. */
+    ignoresAppearance: advisory(Level.freeOrder, bool),
   }),
 };
 

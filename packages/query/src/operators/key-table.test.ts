@@ -72,3 +72,20 @@ test('groups are the distinct keys in order of appearance', () => {
     }),
   );
 });
+
+test.each([1, 2, 3])('a table of %i key columns finds its groups after it has grown', (width) => {
+  const rows = 40_000;
+  // The keys differ only in their last column, which a wide table keeps outside its buckets.
+  const vectors = Array.from({ length: width }, (_, k) =>
+    makeVector(
+      SqlType.INT,
+      Array.from({ length: rows }, (_value, row) => (k < width - 1 || row === 5 ? null : row)),
+    ),
+  );
+  const table = new KeyTable(width);
+  const groups = new Int32Array(rows);
+  table.groupAll(vectors, 0, rows, groups);
+  table.findAll(vectors, 0, rows, groups);
+  expect(table.count).toBe(rows);
+  expect(groups.every((group, row) => group === row)).toBe(true);
+});

@@ -10,6 +10,7 @@ import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
 import {
   aggregateMergeOf,
+  followsAppearance,
   neededCalls,
   needsWholeGroups,
   retainsValues,
@@ -35,6 +36,7 @@ export const pushAggregate: PushDown = (node, wanted, lowering) => {
     );
     const from = Math.max(filter.from, lookBack?.from ?? -Infinity);
     const to = Math.min(filter.to, lookBack?.to ?? Infinity);
+    const isByColumn = groupBy.some(({ kind }) => kind === 'column');
     const fragment: AggregateFragment = {
       kind: 'aggregate',
       tables: selectorOf(scan.table),
@@ -46,6 +48,7 @@ export const pushAggregate: PushDown = (node, wanted, lowering) => {
       lookBack: lookBack && { from: filter.from, heldTo: lookBack.heldTo },
       pieces: piecesOf(node, scan, merge, lowering.environment),
       ...merge.shape,
+      ...(isByColumn && !followsAppearance(merge) && { ignoresAppearance: true }),
     };
     return gathered(scan, fragment, merge, fields, lowering);
   });

@@ -7,7 +7,12 @@ import {
   type RowWindow,
   type ScanPart,
 } from '@tdnode/contracts';
-import { grown, grownLength, type Aggregator } from '../../functions/aggregator.ts';
+import {
+  grown,
+  grownLength,
+  type Aggregator,
+  type SlotRanges,
+} from '../../functions/aggregator.ts';
 import { ArrayArena } from '../../functions/array-arena.ts';
 import { NO_DOUBLES, NO_INTS, scratchInts } from '../../functions/short-arrays.ts';
 import { findFunction } from '../../functions/table.ts';
@@ -309,6 +314,23 @@ export class AggregateRun implements SlotStates {
   }
 
   /**
+   * Adds some of a block's selected rows, for groups by a column. Each of the `ranges` has one table's
+   * rows or, without windows, those of any tables with the same `groupOf`, which it has for a slot.
+   * Returns the work done, in slice units.
+   */
+  addRangesByColumn(block: ScanBlock, rows: SelectedRows, ranges: SlotRanges): number {
+    this.#inputs.open(block, rows);
+    const { range } = this.#inputs;
+    let lookUps = 0;
+    for (let k = 0; k < ranges.count; k++) {
+      range.from = ranges.from[k]!;
+      range.to = ranges.to[k]!;
+      lookUps += this.#addByColumn(ranges.slots[k]!, 0);
+    }
+    return ranges.count * BLOCK_UNITS + rows.count * this.calls.length + lookUps * LOOK_UP_UNITS;
+  }
+
+  /**
    * The start of the only window that contains the block's rows, or undefined if there are several.
    */
   #onlyWindow(block: ScanBlock): number | undefined {
@@ -374,7 +396,9 @@ export class AggregateRun implements SlotStates {
     const blockSlots = this.#blockSlots;
     if (blockSlots === undefined) return this.#addRunsOfGroups(keys, tableGroup, origin);
     this.#groupedRows += range.to - range.from;
-    const rows = this.#arena.record(() => blockSlots.find(keys, range, tableGroup, this.#stretches));
+    const rows = this.#arena.record(() =>
+      blockSlots.find(keys, range, tableGroup, this.#stretches),
+    );
     if (this.groups.slots > this.#grownSlots) this.#grow(this.groups.slots);
     if (rows === undefined) this.#feeder.addStretches(this.#stretches, origin);
     else this.#feeder.addRows(rows, origin);

@@ -36,7 +36,8 @@ export function takesBatches(fragment: AggregateFragment): boolean {
     fragment.companions.length === 0 &&
     fragment.lookBack === undefined &&
     fragment.windowLimit === undefined &&
-    fragment.groupBy.every(({ kind }) => kind !== 'column') &&
+    (fragment.ignoresAppearance === true ||
+      fragment.groupBy.every(({ kind }) => kind !== 'column')) &&
     (window === undefined || (isIntervalWindow(window) && !windowCutter(window).overlaps)) &&
     functions.every((call) => findFunction(call.name)!.order === 'mixed' && !call.tracksRow)
   );
@@ -66,6 +67,10 @@ class SlotRangeBuffer implements SlotRanges {
       this.to[last] = to;
       return;
     }
+    this.append(from, to, slot);
+  }
+
+  append(from: number, to: number, slot: number): void {
     this.#reserve(1);
     this.from[this.count] = from;
     this.to[this.count] = to;
@@ -102,6 +107,7 @@ export class BatchAggregate {
   #keysFrom = -Infinity;
   readonly #finder: BlockRowsFinder;
   readonly #windows: WindowCutter | undefined;
+  /** Whether tables differ in their groups. */
   readonly #isGrouped: boolean;
   /** The group of each table in `#run`; -1 until the table has had a row. */
   readonly #groups: Int32Array;
@@ -112,7 +118,10 @@ export class BatchAggregate {
   /** The window that was looked up last: `[start, end)`. */
   #start = 0;
   #end = 0;
-  /** The ranges of the current block, among its selected rows, and their slots. */
+  /**
+   * The ranges of the current block, among its selected rows, and their slots. If groups depend on
+   * the rows, they have their tables' groups instead.
+   */
   readonly #ranges = new SlotRangeBuffer();
   readonly #regular = new BlockRange();
 
@@ -128,7 +137,7 @@ export class BatchAggregate {
     this.#sets = sets;
     this.#finder = new BlockRowsFinder(scan, condition);
     this.#windows = isIntervalWindow(fragment.window) ? windowCutter(fragment.window) : undefined;
-    this.#isGrouped = fragment.groupBy.length > 0;
+    this.#isGrouped = fragment.groupBy.some(({ kind }) => kind !== 'column');
     this.#groups = new Int32Array(this.#isGrouped ? tids.length : 1);
   }
 
@@ -140,13 +149,17 @@ export class BatchAggregate {
     const rows = this.#finder.find(block);
     const { units } = rows;
     if (rows.count === 0) return units + BLOCK_UNITS;
-    if (batch.isWhole && !this.#isGrouped && this.#isInOneWindow(block.tsFirst, block.tsLast))
+    // Rows that are grouped by a column are cut by their times, which do not ascend here.
+    const needsRuns = this.#isGrouped || (run.groupsByColumn && this.#windows !== undefined);
+    if (batch.isWhole && !needsRuns && this.#isInOneWindow(block.tsFirst, block.tsLast))
       return units + run.addBlock(block, rows, this.#groupOf(run, 0), 0);
     const runs = batch.runs();
     if (batch.isWhole && runs.count === 1)
       return units + run.addBlock(block, rows, this.#groupOf(run, runs.table[0]!), 0);
     this.#range.open(block, rows);
     this.#findRanges(run, runs, rows);
+    if (run.groupsByColumn)
+      return units + READ_UNITS + run.addRangesByColumn(block, rows, this.#ranges);
     this.#addRanges(run, block, rows);
     return units + READ_UNITS + runs.count * RUN_UNITS + block.rows * run.calls.length;
   }
@@ -170,6 +183,12 @@ export class BatchAggregate {
         if (from === to) continue;
       }
       const group = this.#groupOf(run, runs.table[i]!);
+      if (run.groupsByColumn) {
+        // Windows can be cut only where times ascend.
+        if (this.#windows === undefined) ranges.add(from, to, group);
+        else ranges.append(from, to, group);
+        continue;
+      }
       // Tables that report at the same times are cut only once.
       const isKnown =
         group === knownGroup &&

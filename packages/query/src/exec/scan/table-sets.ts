@@ -1,5 +1,5 @@
 /** Lists the tables that a fragment reads as arrays of tids, without an object for each. */
-import { SqlType, type Vector } from '@tdnode/common';
+import { SqlType, f64Vector, type Vector } from '@tdnode/common';
 import type { Condition, GroupKey } from '@tdnode/contracts';
 import { filterOfTable, readsOnlyColumns } from '../../operators/tag-filter.ts';
 import { tagTestsOf } from '../../operators/tag-tests.ts';
@@ -119,7 +119,7 @@ class SetBuilder {
   }
 }
 
-/** The values of group keys that are tags or the name, for each of these tables. */
+/** The values of group keys for each of these tables. Like `valueOfKey`, it gives NULL for a column. */
 export function keyVectors(
   keys: readonly GroupKey[],
   tids: Uint32Array,
@@ -127,10 +127,8 @@ export function keyVectors(
 ): Vector[] {
   const vectors: Vector[] = [];
   for (const key of keys)
-    vectors.push(
-      key.kind === 'tag'
-        ? sets.tags(tids, key.colId, key.type)
-        : sets.tags(tids, TABLE_NAME, SqlType.BINARY),
-    );
+    if (key.kind === 'tag') vectors.push(sets.tags(tids, key.colId, key.type));
+    else if (key.kind === 'tbname') vectors.push(sets.tags(tids, TABLE_NAME, SqlType.BINARY));
+    else vectors.push(f64Vector(new Float64Array(tids.length).fill(NaN), tids.length));
   return vectors;
 }
