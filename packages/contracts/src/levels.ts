@@ -259,6 +259,8 @@ export const Level = {
   stagedTables: 40,
   /** A seed gets the list of its tables in pieces. */
   seedPieces: 40,
+  /** Segment files with strings have format 4. */
+  sortedStrings: 40,
   /** The read leases on the mnode leader's host end with its Raft lease, so no successor waits for them. */
   leaderLeases: 40,
   /** One change that can be undone may cover several supertables. */

@@ -9,6 +9,8 @@ import { CHUNK_VALUES, MINI_BLOCK } from './chunk.ts';
 const PAGE_BYTES = 65_536;
 /** Follows each area, because kernels read and write whole 128-bit vectors. */
 const SLACK_BYTES = 64;
+/** The size of each area for dictionaries of strings: 4,096 values of 64 bytes. */
+const DICTIONARY_BYTES = 256 * 1024;
 /** The vectors that `borrowVector` can lend at a time: 4 MiB. */
 const LENT_VECTORS = 128;
 
@@ -21,6 +23,15 @@ interface Kernels {
   toFloats(at: number, end: number, out: number, origin: number, by: number): void;
   testRange(at: number, end: number, bits: number, least: number, span: number): void;
   sumIntegers(at: number, end: number): number;
+  joinPrefixes(ends: number, end: number, prefixes: number, suffixes: number, out: number): void;
+  copyStrings(
+    ends: number,
+    end: number,
+    starts: number,
+    text: number,
+    out: number,
+    at: number,
+  ): void;
   sum(at: number, end: number): number;
   extreme(at: number, end: number, sign: number): number;
   reduceRanges(
@@ -52,6 +63,9 @@ export interface Instance {
   readonly packed: Int32Array;
   readonly integers: Int32Array;
   readonly bits: Int32Array;
+  /** The bytes that the kernels for dictionaries read, and those that they write. */
+  readonly dictionaryIn: Uint8Array;
+  readonly dictionaryOut: Uint8Array;
   /** The row numbers of ranges. */
   readonly from: Int32Array;
   readonly to: Int32Array;
@@ -103,6 +117,9 @@ function instantiate(): Instance | null {
   };
   const [packed, integers, from, to] = [0, 1, 2, 3].map(() => reserve(4 * CHUNK_VALUES));
   const bits = reserve(CHUNK_VALUES / 8);
+  // `joinPrefixes` loads, and then ignores, up to a string's length of bytes before its input.
+  const dictionaryOut = reserve(DICTIONARY_BYTES);
+  const dictionaryIn = reserve(DICTIONARY_BYTES);
   const results = reserve(8 * CHUNK_VALUES);
   const vectors = Array.from({ length: LENT_VECTORS }, () => reserve(8 * CHUNK_VALUES));
   const widths = reserve(CHUNK_VALUES / MINI_BLOCK);
@@ -124,6 +141,8 @@ function instantiate(): Instance | null {
     packed: new Int32Array(buffer, packed, CHUNK_VALUES),
     integers: new Int32Array(buffer, integers, CHUNK_VALUES),
     bits: new Int32Array(buffer, bits, CHUNK_VALUES / 32),
+    dictionaryIn: new Uint8Array(buffer, dictionaryIn, DICTIONARY_BYTES),
+    dictionaryOut: new Uint8Array(buffer, dictionaryOut, DICTIONARY_BYTES),
     from: new Int32Array(buffer, from, CHUNK_VALUES),
     to: new Int32Array(buffer, to, CHUNK_VALUES),
     results: new Float64Array(buffer, results, CHUNK_VALUES),

@@ -212,6 +212,78 @@
         (br $rest)))
     (f64.convert_i64_s (local.get $sum)))
 
+  ;; ---- Dictionaries of strings ----
+
+  ;; Both kernels write strings one after another from `$out` on, 16 bytes at a time. `$ends` has the
+  ;; offset after each string, and `$end` is that of `$ends`. Their plain loops are in `dictionaries.ts`.
+
+  ;; Each string is the first bytes of the one before it, as many as `$prefixes` says, and then the
+  ;; next bytes of `$suffixes`. The first 32 bytes stay in registers, because loading what two stores
+  ;; have just written is slow.
+  (func $joinPrefixes (export "joinPrefixes")
+    (param $ends i32) (param $end i32) (param $prefixes i32) (param $suffixes i32) (param $out i32)
+    (local $at i32) (local $before i32) (local $prefix i32) (local $length i32) (local $own i32) (local $k i32)
+    (local $low v128) (local $high v128) (local $kept v128) (local $lowLanes v128) (local $highLanes v128)
+    (local.set $lowLanes (v128.const i8x16 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15))
+    (local.set $highLanes (v128.const i8x16 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31))
+    (local.set $at (local.get $out))
+    (loop $strings
+      (local.set $prefix (i32.load (local.get $prefixes)))
+      (local.set $length (i32.sub (i32.add (local.get $out) (i32.load (local.get $ends))) (local.get $at)))
+      ;; Where the string would begin if its prefix were stored before its suffix.
+      (local.set $own (i32.sub (local.get $suffixes) (local.get $prefix)))
+      (local.set $kept
+        (i8x16.splat (select (local.get $prefix) (i32.const 32) (i32.lt_u (local.get $prefix) (i32.const 32)))))
+      (local.set $low
+        (v128.bitselect (local.get $low) (v128.load (local.get $own))
+          (i8x16.gt_s (local.get $kept) (local.get $lowLanes))))
+      (local.set $high
+        (v128.bitselect (local.get $high) (v128.load offset=16 (local.get $own))
+          (i8x16.gt_s (local.get $kept) (local.get $highLanes))))
+      (v128.store (local.get $at) (local.get $low))
+      (v128.store offset=16 (local.get $at) (local.get $high))
+      (if (i32.gt_u (local.get $length) (i32.const 32))
+        (then
+          (local.set $k (i32.const 32))
+          (block $done
+            (loop $shared
+              (br_if $done (i32.ge_u (local.get $k) (local.get $prefix)))
+              (v128.store (i32.add (local.get $at) (local.get $k))
+                (v128.load (i32.add (local.get $before) (local.get $k))))
+              (local.set $k (i32.add (local.get $k) (i32.const 16)))
+              (br $shared)))
+          (local.set $k (local.get $prefix))
+          (loop $rest
+            (v128.store (i32.add (local.get $at) (local.get $k))
+              (v128.load (i32.add (local.get $own) (local.get $k))))
+            (local.set $k (i32.add (local.get $k) (i32.const 16)))
+            (br_if $rest (i32.lt_u (local.get $k) (local.get $length))))))
+      (local.set $before (local.get $at))
+      (local.set $at (i32.add (local.get $at) (local.get $length)))
+      (local.set $suffixes (i32.add (local.get $own) (local.get $length)))
+      (local.set $prefixes (i32.add (local.get $prefixes) (i32.const 4)))
+      (local.set $ends (i32.add (local.get $ends) (i32.const 4)))
+      (br_if $strings (i32.lt_u (local.get $ends) (local.get $end)))))
+
+  ;; Each string is copied from `$text`, at the offset that `$starts` has for it. The first goes to
+  ;; `$at`, and `$out` is where offset 0 would lie.
+  (func $copyStrings (export "copyStrings")
+    (param $ends i32) (param $end i32) (param $starts i32) (param $text i32) (param $out i32) (param $at i32)
+    (local $from i32) (local $after i32)
+    (loop $strings
+      (local.set $from (i32.add (local.get $text) (i32.load (local.get $starts))))
+      (local.set $after (i32.add (local.get $out) (i32.load (local.get $ends))))
+      (loop $parts
+        (v128.store (local.get $at) (v128.load (local.get $from)))
+        (v128.store offset=16 (local.get $at) (v128.load offset=16 (local.get $from)))
+        (local.set $from (i32.add (local.get $from) (i32.const 32)))
+        (local.set $at (i32.add (local.get $at) (i32.const 32)))
+        (br_if $parts (i32.lt_u (local.get $at) (local.get $after))))
+      (local.set $at (local.get $after))
+      (local.set $starts (i32.add (local.get $starts) (i32.const 4)))
+      (local.set $ends (i32.add (local.get $ends) (i32.const 4)))
+      (br_if $strings (i32.lt_u (local.get $ends) (local.get $end)))))
+
   ;; ---- Doubles ----
 
   ;; The sum of doubles without NaN, in four parts that do not wait for each other.

@@ -6,9 +6,19 @@ interface Cluster {
   readonly featureLevel?: () => number;
 }
 
+/** The level from which every dnode reads each format. */
+const LEVELS: Readonly<Record<SegmentFormat, number>> = {
+  1: Level.base,
+  2: Level.base,
+  3: Level.segmentTicks,
+  4: Level.sortedStrings,
+};
+
 /** The newest format of segment files that every dnode can read, since replicas send each other theirs. */
 export function segmentFormatOf({ featureLevel }: Cluster): SegmentFormat {
-  return (featureLevel?.() ?? BUILD_LEVEL) >= Level.segmentTicks ? 3 : 2;
+  const level = featureLevel?.() ?? BUILD_LEVEL;
+  if (level >= LEVELS[4]) return 4;
+  return level >= LEVELS[3] ? 3 : 2;
 }
 
 /** Throws if the file that begins with these bytes, such as one of a backup, is a segment that some dnode cannot read. */
@@ -16,6 +26,6 @@ export function requireReadable(name: string, start: Uint8Array, cluster: Cluste
   const format = statedFormat(start);
   if (format === undefined || format <= segmentFormatOf(cluster)) return;
   throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, {
-    detail: `${name} has segment format ${format}, which needs feature level ${Level.segmentTicks}; upgrade all dnodes first`,
+    detail: `${name} has segment format ${format}, which needs feature level ${LEVELS[format]}; upgrade all dnodes first`,
   });
 }

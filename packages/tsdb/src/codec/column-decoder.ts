@@ -2,25 +2,24 @@
  * Decodes one column of one block into scratch memory. The caller has already verified the CRC-32.
  * An invalid encoding throws `UnknownEncoding`, which the segment reader reports as corruption.
  */
-import { inflateRawSync } from 'node:zlib';
 import { SqlType, isStringType } from '@tdnode/common';
 import type { CodedColumn, Vector } from '@tdnode/common';
-import { AlignedBytes } from './aligned-bytes.ts';
+import type { AlignedBytes } from './aligned-bytes.ts';
 import {
   COLUMN_HEADER,
   Encoding,
-  FLAG_DEFLATED,
   FLAG_INT64,
   FLAG_NULLS,
   UnknownEncoding,
 } from './column-format.ts';
 import type { ColumnScratch } from './column-scratch.ts';
 import { unscaleDoubles, unscaler } from './decimals.ts';
+import { inflate, isDeflated } from './deflate.ts';
 import { readPackedValues } from './distances.ts';
 import { bitmapBytes, restoreNulls } from './nulls.ts';
 import { readPlain, readPlainInt64 } from './plain.ts';
 import { RUN_VALUE_TYPE, readRunDeltas, type InnerDecoder } from './run-deltas.ts';
-import { readCoded, readDictionary, readStrings } from './strings.ts';
+import { decodeCodedStrings, decodeStrings, hasDictionary } from './string-decoder.ts';
 import { DISTANCES_AT, toTimes } from './ticks.ts';
 import { readWide } from './wide-integers.ts';
 import { readLane } from './xor.ts';
@@ -50,33 +49,31 @@ export function decodeColumn(
   if (isDeflated(source, at)) {
     return decodeColumn(inflate(source, at), 0, shape, scratch);
   }
-  if (isStringType(shape.type)) {
-    return decodeStrings(source, at, shape, scratch);
+  const { type, rows, nullCount, skipped = 0, wanted = rows, runs } = shape;
+  if (isStringType(type)) {
+    return decodeStrings(source, at, { rows, nullCount, from: skipped, to: wanted }, scratch);
   }
   if ((source.bytes[at + 1]! & FLAG_INT64) !== 0) {
     return decodeInt64(source, at, shape, scratch);
   }
-  const data = scratch.f64(shape.rows);
-  const { type, rows, nullCount, skipped = 0, wanted = rows, runs } = shape;
+  const data = scratch.f64(rows);
   decodeDoubles(source, at, { type, rows, nullCount, skipped, wanted, runs, data }, scratch);
   return { kind: 'f64', data, nullCount: shape.nullCount };
 }
 
-/** Whether `decodeCoded` takes the column at `at`, once it is inflated. */
-export function isCoded(source: AlignedBytes, at: number): boolean {
-  return source.bytes[at] === Encoding.DICTIONARY;
-}
-
-/** Decodes a column to its dictionary and codes. The codes are backed by `scratch`. */
-export function decodeCoded(
-  { source, at }: ColumnLocation,
+/**
+ * Decodes a column of strings to its dictionary and codes, backed by `scratch`. Returns undefined if
+ * it is stored without a dictionary.
+ */
+export function decodeDictionary(
+  source: AlignedBytes,
+  at: number,
   rows: number,
   scratch: ColumnScratch,
-): CodedColumn {
-  const nullsAt = (source.bytes[at + 1]! & FLAG_NULLS) === 0 ? undefined : at + COLUMN_HEADER;
-  const bodyAt = at + COLUMN_HEADER + (nullsAt === undefined ? 0 : bitmapBytes(rows));
-  const distinct = source.words[(at >> 2) + 1]!;
-  return readCoded(source, { at: bodyAt, distinct, nullsAt }, scratch.codes(rows), rows);
+): CodedColumn | undefined {
+  if (!hasDictionary(source, at)) return undefined;
+  if (isDeflated(source, at)) return decodeCodedStrings(inflate(source, at), 0, rows, scratch);
+  return decodeCodedStrings(source, at, rows, scratch);
 }
 
 /** A column's header and body: `[at, end)` of `source`. */
@@ -84,11 +81,6 @@ export interface ColumnLocation {
   readonly source: AlignedBytes;
   readonly at: number;
   readonly end: number;
-}
-
-/** Whether the column at `at` is deflated. */
-export function isDeflated(source: AlignedBytes, at: number): boolean {
-  return (source.bytes[at + 1]! & FLAG_DEFLATED) !== 0;
 }
 
 const PARTLY_DECODED: ReadonlySet<number> = new Set([
@@ -103,22 +95,6 @@ const PARTLY_DECODED: ReadonlySet<number> = new Set([
 /** Whether decoding some rows of the column at `at` takes as long as decoding all. */
 export function isDecodedWhole(source: AlignedBytes, at: number): boolean {
   return !PARTLY_DECODED.has(source.bytes[at]!);
-}
-
-/** Decompresses a deflated column, header included, into a new buffer. */
-export function inflate(source: AlignedBytes, at: number): AlignedBytes {
-  const from = at + COLUMN_HEADER;
-  const size = source.words[from >> 2]!;
-  const deflated = source.words[(from >> 2) + 1]!;
-  const whole = new AlignedBytes(COLUMN_HEADER + size);
-  const body = inflateRawSync(source.bytes.subarray(from + 8, from + 8 + deflated), {
-    maxOutputLength: Math.max(1, size),
-  });
-  whole.bytes.set(source.bytes.subarray(at, from));
-  whole.bytes[1]! &= ~FLAG_DEFLATED;
-  whole.bytes.set(body, COLUMN_HEADER);
-  whole.size = COLUMN_HEADER + size;
-  return whole;
 }
 
 /** Decodes to doubles with NaN for NULL. */
@@ -296,40 +272,4 @@ function decodeInt64(
     unsigned: shape.type === SqlType.UBIGINT,
     nullCount: shape.nullCount,
   };
-}
-
-function decodeStrings(
-  source: AlignedBytes,
-  at: number,
-  shape: ColumnShape,
-  scratch: ColumnScratch,
-): Vector {
-  const { rows } = shape;
-  const nullsAt = at + COLUMN_HEADER;
-  const hasNulls = (source.bytes[at + 1]! & FLAG_NULLS) !== 0;
-  const bodyAt = hasNulls ? nullsAt + bitmapBytes(rows) : nullsAt;
-  const offsets = scratch.offsets(rows);
-  const encoding = source.bytes[at]!;
-  if (encoding === Encoding.ALL_NULL) {
-    offsets.fill(0, 0, rows + 1);
-    const nulls = scratch.nulls(bitmapBytes(rows)).fill(0xff);
-    return { kind: 'str', offsets, bytes: scratch.bytes(0), nulls, nullCount: rows };
-  }
-  const count = source.words[(at >> 2) + 1]!;
-  const target = {
-    rows,
-    offsets,
-    work: scratch.i32(rows),
-    bytes: (size: number) => scratch.bytes(size),
-  };
-  let bytes: Uint8Array;
-  if (encoding === Encoding.STRINGS) bytes = readStrings(source, bodyAt, target);
-  else if (encoding === Encoding.DICTIONARY) bytes = readDictionary(source, bodyAt, count, target);
-  else throw new UnknownEncoding(`encoding ${encoding} of a string column`);
-  let nulls: Uint8Array | undefined;
-  if (hasNulls) {
-    nulls = scratch.nulls(bitmapBytes(rows));
-    nulls.set(source.bytes.subarray(nullsAt, bodyAt));
-  }
-  return { kind: 'str', offsets, bytes, nulls, nullCount: shape.nullCount };
 }

@@ -6,33 +6,42 @@
  * - comp 0: ALL_NULL, LINEAR, PLAIN and STRINGS, which decode at memory speed.
  * - comp 1: all encodings.
  * - comp 2: also deflates strings, XOR and 64-bit integers if that saves 10%. The other encodings
- *   are never deflated, because scans decode them in bulk.
+ *   are never deflated, because scans decode them in bulk, and nor is a sorted dictionary whose
+ *   values differ by only a few bytes.
  *
  * An encoder reuses its working memory, so one per writer is enough.
  */
-import { deflateRawSync } from 'node:zlib';
 import { SqlType, f64Vector, isFloatType } from '@tdnode/common';
 import type { StrVector, Vector } from '@tdnode/common';
 import type { AlignedBytes } from './aligned-bytes.ts';
-import { COLUMN_HEADER, Encoding, FLAG_DEFLATED, FLAG_INT64, FLAG_NULLS } from './column-format.ts';
+import {
+  COLUMN_HEADER,
+  Encoding,
+  FLAG_INT64,
+  FLAG_NULLS,
+  FLAG_NULL_CODE,
+} from './column-format.ts';
 import { DOUBLE_DECIMALS, FLOAT_DECIMALS, guessPlaces, scale } from './decimals.ts';
 import type { Scaled } from './decimals.ts';
+import { deflateIfSmaller } from './deflate.ts';
 import { measure, newMeasure } from './measure.ts';
 import type { Measure } from './measure.ts';
-import { appendNulls, appendStringNulls, fillNulls, nullCountOf } from './nulls.ts';
+import {
+  appendNulls,
+  appendStringNulls,
+  countStringNulls,
+  fillNulls,
+  nullCountOf,
+} from './nulls.ts';
 import { appendPacked } from './packed-integers.ts';
 import { appendPlain, appendPlainInt64, plainBytes } from './plain.ts';
 import { RUN_VALUE_TYPE, appendRunDeltas } from './run-deltas.ts';
-import { appendDictionary, appendStrings, buildDictionary } from './strings.ts';
+import { appendSorted } from './sorted-strings.ts';
+import { appendDictionary, appendStrings } from './strings.ts';
 import { NO_UNIT, toDistances } from './ticks.ts';
 import { MAX_SPREAD, appendWide } from './wide-integers.ts';
 import { appendLane } from './xor.ts';
 
-/** zlib's level: 1 to 3 differ by a few percent in size, and 1 is twice as fast. */
-const DEFLATE_LEVEL = 1;
-/** The maximum ratio of deflated to encoded size at which deflating is worthwhile. */
-const WORTH_DEFLATING = 0.9;
-const TRIAL_BYTES = 2048;
 const WORTH_XOR = 0.95;
 const TWO_32 = 2 ** 32;
 /** Maps the encoding of the scaled integers to the encoding of the decimal column. */
@@ -54,6 +63,8 @@ export interface ColumnJob {
   readonly runs?: Uint16Array | undefined;
   /** Whether the values are stored nanosecond times, in a file whose format has TICKS. */
   readonly mayUseTicks?: boolean;
+  /** Whether the file's format has SORTED. */
+  readonly mayUseSorted?: boolean;
 }
 
 /** Encodes columns one at a time, reusing its scratch memory. */
@@ -80,10 +91,11 @@ export class ColumnEncoder {
     out.reserve(COLUMN_HEADER);
     out.doubles[start >> 3] = 0;
     out.size += COLUMN_HEADER;
+    if (vector.kind === 'str') return this.#encodeStrings(out, vector, job, start);
     if (vector.kind === 'f64') this.#encodeDoubles(out, vector.data, job, start);
-    else if (vector.kind === 'i64') this.#encodeInt64(out, vector.data, job, start);
-    else this.#encodeStrings(out, vector, job, start);
-    if (job.comp === 2) deflateIfSmaller(out, start);
+    else this.#encodeInt64(out, vector.data, job, start);
+    const isDeflatable = vector.kind === 'i64' || out.bytes[start] === Encoding.XOR;
+    if (job.comp === 2 && isDeflatable) deflateIfSmaller(out, start);
   }
 
   #encodeDoubles(out: AlignedBytes, data: Float64Array, job: ColumnJob, start: number): void {
@@ -260,23 +272,34 @@ export class ColumnEncoder {
   }
 
   #encodeStrings(out: AlignedBytes, vector: StrVector, job: ColumnJob, start: number): void {
-    const { rows, comp } = job;
-    const nullCount = appendStringNulls(out, vector, rows);
+    const { rows, comp, mayUseSorted = false } = job;
+    const nullCount = countStringNulls(vector, rows);
     this.measured.nullCount = nullCount;
-    if (nullCount === rows) {
-      out.size = start + COLUMN_HEADER;
-      return setEncoding(out, start, Encoding.ALL_NULL);
+    if (nullCount === rows) return setEncoding(out, start, Encoding.ALL_NULL);
+    if (comp > 0 && mayUseSorted && this.#appendSorted(out, vector, job, start)) return;
+    if (nullCount > 0) {
+      out.bytes[start + 1]! |= FLAG_NULLS;
+      appendStringNulls(out, vector, rows);
     }
-    if (nullCount > 0) out.bytes[start + 1]! |= FLAG_NULLS;
-    const dictionary = comp === 0 ? undefined : buildDictionary(vector, rows);
-    if (dictionary === undefined) {
-      out.words[(start >> 2) + 1] = appendStrings(out, vector, rows);
-      setEncoding(out, start, Encoding.STRINGS);
-    } else {
-      appendDictionary(out, vector, rows, dictionary);
-      out.words[(start >> 2) + 1] = dictionary.distinct;
-      setEncoding(out, start, Encoding.DICTIONARY);
-    }
+    const distinct = comp > 0 && !mayUseSorted ? appendDictionary(out, vector, rows) : undefined;
+    // Appending may replace `out.words`, so it comes before the assignment.
+    const count = distinct ?? appendStrings(out, vector, rows);
+    out.words[(start >> 2) + 1] = count;
+    setEncoding(out, start, distinct === undefined ? Encoding.STRINGS : Encoding.DICTIONARY);
+    if (comp === 2) deflateIfSmaller(out, start);
+  }
+
+  /** Returns false, and appends nothing, if the plain form is better. */
+  #appendSorted(out: AlignedBytes, vector: StrVector, job: ColumnJob, start: number): boolean {
+    const { nullCount } = this.measured;
+    const mayBeDeflated = job.comp === 2;
+    const sorted = appendSorted(out, vector, { rows: job.rows, nullCount }, mayBeDeflated);
+    if (sorted === undefined) return false;
+    setEncoding(out, start, Encoding.SORTED);
+    if (nullCount > 0) out.bytes[start + 1]! |= FLAG_NULL_CODE;
+    out.words[(start >> 2) + 1] = sorted.distinct;
+    if (mayBeDeflated && sorted.hasLongSuffixes) deflateIfSmaller(out, start);
+    return true;
   }
 
   #grow(rows: number): void {
@@ -321,31 +344,4 @@ function stepOf(values: Float64Array, rows: number): number {
   // Row 0 is checked too: releases up to 0.4.0 compute it, and may get this block from a replica.
   for (let i = 0; i < rows; i++) if (!Object.is(values[i], first + i * step)) return NaN;
   return step;
-}
-
-/** Deflates everything after the column header, if the encoding is eligible and that saves 10%. */
-function deflateIfSmaller(out: AlignedBytes, start: number): void {
-  const encoding = out.bytes[start]!;
-  const slow =
-    encoding === Encoding.STRINGS ||
-    encoding === Encoding.DICTIONARY ||
-    encoding === Encoding.XOR ||
-    (out.bytes[start + 1]! & FLAG_INT64) !== 0;
-  if (!slow) return;
-  const from = start + COLUMN_HEADER;
-  const size = out.size - from;
-  // Try a prefix first, to skip incompressible data cheaply.
-  if (size > 2 * TRIAL_BYTES) {
-    const trial = out.bytes.subarray(from, from + TRIAL_BYTES);
-    const tried = deflateRawSync(trial, { level: DEFLATE_LEVEL });
-    if (tried.length > WORTH_DEFLATING * TRIAL_BYTES) return;
-  }
-  const deflated = deflateRawSync(out.bytes.subarray(from, out.size), { level: DEFLATE_LEVEL });
-  if (deflated.length + 8 > WORTH_DEFLATING * size) return;
-  out.words[from >> 2] = size;
-  out.words[(from >> 2) + 1] = deflated.length;
-  out.bytes.set(deflated, from + 8);
-  out.size = from + 8 + deflated.length;
-  out.align();
-  out.bytes[start + 1]! |= FLAG_DEFLATED;
 }

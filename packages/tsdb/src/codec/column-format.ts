@@ -6,7 +6,8 @@
  *   1  u8   flags
  *   2  u8   decimal places (SCALED*), or the unit as a power of ten (TICKS)
  *   3  u8   0
- *   4  u32  count: exceptions (SCALED*), distinct values (DICTIONARY), bytes (STRINGS), else 0
+ *   4  u32  count: exceptions (SCALED*), distinct values (DICTIONARY, SORTED), bytes (STRINGS),
+ *           else 0
  *   8  null bitmap if `FLAG_NULLS` is set (1 bit per row, set for NULL; padded to 8), then the body
  *
  * With `FLAG_DEFLATED`, the bytes from offset 8 on are replaced by a u32 inflated size, a u32
@@ -46,6 +47,8 @@ export const Encoding = {
   SCALED_RUNS: 11,
   /** Stored nanosecond times as whole units from the earliest (`ticks.ts`). Since segment format 3. */
   TICKS: 12,
+  /** A sorted dictionary of strings (`sorted-strings.ts`). It replaces DICTIONARY in segment format 4. */
+  SORTED: 13,
 } as const;
 /** The number of an encoding. */
 export type Encoding = (typeof Encoding)[keyof typeof Encoding];
@@ -56,11 +59,13 @@ export const FLAG_NULLS = 1;
 export const FLAG_DEFLATED = 2;
 /** The values are 64-bit integers, some of them beyond ±2⁵³ (PLAIN and XOR only). */
 export const FLAG_INT64 = 4;
+/** Some rows are NULL, and have the code after the dictionary's last value (SORTED only). */
+export const FLAG_NULL_CODE = 8;
 
 /** The size of a column header in bytes. */
 export const COLUMN_HEADER = 8;
 
-/** Thrown for an encoding that is unknown, or invalid for the column. */
+/** Thrown for an encoding that is unknown or invalid for the column, or whose parts contradict each other. */
 export class UnknownEncoding extends Error {
   override readonly name = 'UnknownEncoding';
 }

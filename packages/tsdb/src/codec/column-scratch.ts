@@ -13,9 +13,12 @@ export class ColumnScratch {
   #i32 = new Int32Array(0);
   #i32High = new Int32Array(0);
   #codes = new Int32Array(0);
+  #valueOffsets = new Uint32Array(0);
+  #valueBytes = new Uint8Array(0);
   /** Doubles in the kernels' memory, which they read and write without a copy. */
   #borrowed: Float64Array | undefined;
   #usedBytes = 0;
+  #usedValueBytes = 0;
   readonly #onGrowth: ((bytes: number) => void) | undefined;
   readonly #mayBorrow: boolean;
 
@@ -57,6 +60,23 @@ export class ColumnScratch {
   codes(rows: number): Int32Array {
     if (this.#codes.length < rows) this.#codes = new Int32Array(rounded(rows));
     return this.#codes;
+  }
+
+  /** At least `count` + 1 offsets of a dictionary's values, which outlast a decode like its codes. */
+  valueOffsets(count: number): Uint32Array {
+    if (this.#valueOffsets.length <= count)
+      this.#valueOffsets = new Uint32Array(rounded(count + 1));
+    return this.#valueOffsets;
+  }
+
+  /** At least `size` bytes for those values. */
+  valueBytes(size: number): Uint8Array {
+    if (size > this.#usedValueBytes) {
+      this.#onGrowth?.(size - this.#usedValueBytes);
+      this.#usedValueBytes = size;
+    }
+    if (this.#valueBytes.length < size) this.#valueBytes = new Uint8Array(rounded(size));
+    return this.#valueBytes;
   }
 
   /** At least `rows` + 1 offsets. */

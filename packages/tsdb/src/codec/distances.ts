@@ -68,6 +68,29 @@ export function readPacked(
   return distances.end;
 }
 
+/** A bit for each integer of a chunk. Used within one call only. */
+const outliers = new Int32Array(CHUNK_VALUES / 32);
+const MAX_DISTANCE = 2 ** 32 - 1;
+
+/** As `readPacked`, but returns undefined if a distance is not below `size`. */
+export function readCodes(
+  source: AlignedBytes,
+  at: number,
+  out: Int32Array,
+  rows: number,
+  size: number,
+): number | undefined {
+  const chunk = ownChunk();
+  const distances = new Distances(source, at, rows);
+  while (distances.next(rows)) {
+    const count = distances.to - distances.from;
+    chunk.testRange(count, size, MAX_DISTANCE - size, outliers, 0);
+    for (let word = 0; 32 * word < count; word++) if (outliers[word] !== 0) return undefined;
+    out.set(chunk.integers.subarray(0, count), distances.from);
+  }
+  return distances.end;
+}
+
 /** The output of `readPackedValues`, and how integers are converted to values. */
 export interface ValueTarget {
   readonly rows: number;

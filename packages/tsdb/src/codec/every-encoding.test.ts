@@ -10,26 +10,21 @@ import {
   storedSecond,
   vectorValue,
 } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
+import type { CodedColumn, Vector } from '@tdnode/common';
 import { expect, test } from 'vitest';
+import { stringVector } from '../../test/string-vector.ts';
 import { appendRecord, readStats } from '../segment/block-records.ts';
 import { AlignedBytes } from './aligned-bytes.ts';
-import {
-  decodeCoded,
-  decodeColumn,
-  isCoded,
-  inflate,
-  isDeflated,
-  type ColumnShape,
-} from './column-decoder.ts';
+import { readCodedNumbers } from './coded-numbers.ts';
+import { decodeColumn, decodeDictionary, type ColumnShape } from './column-decoder.ts';
 import { ColumnEncoder } from './column-encoder.ts';
 import { COLUMN_HEADER, Encoding, FLAG_INT64 } from './column-format.ts';
 import { testColumn } from './column-range.ts';
 import { ColumnScratch } from './column-scratch.ts';
 import { sumColumn } from './column-sums.ts';
+import { isDeflated } from './deflate.ts';
 import { newMeasure } from './measure.ts';
 import { RunReader, hasRunReader } from './run-reader.ts';
-import { lacksString, markStrings } from './string-filter.ts';
 
 const FIRST_SEED = Number(process.env['TDNODE_SEED'] ?? 1);
 const CASES = Math.max(6000, Number(process.env['TDNODE_CASES'] ?? 0));
@@ -137,6 +132,7 @@ function encode(
     rows,
     runs,
     mayUseTicks,
+    mayUseSorted: pick([false, true]),
     comp: pick([0, 1, 1, 2, 2] as const),
   });
   return { source, shape: { type, rows, runs, nullCount: encoder.measured.nullCount } };
@@ -202,6 +198,23 @@ function checkRange(block: Block, values: readonly number[]): void {
   expectRead('range', block, actual, expected);
 }
 
+function checkCodedNumbers(block: Block, values: readonly number[]): void {
+  const { type, rows, nullCount } = block.shape;
+  if (nullCount === rows) return;
+  const { min, max } = encoder.measured;
+  const coded = readCodedNumbers(block.source, 0, { type, rows, min, max }, scratch);
+  if (coded !== undefined) checkCoded(block, coded, values);
+}
+
+/** The codes must outlast a plain decode into the same scratch. */
+function checkCoded(block: Block, coded: CodedColumn, values: readonly unknown[]): void {
+  checkDecoded(block, values);
+  const codes = [...coded.codes.subarray(0, values.length)];
+  expect(codes.filter((code) => code < 0 || code >= coded.size)).toEqual([]);
+  const actual = codes.map((code) => valueAt(coded.values, code));
+  expectRead('coded', block, actual, values);
+}
+
 function checkStatistics(block: Block, values: readonly number[], isInteger: boolean): void {
   const { type, rows } = block.shape;
   const record = new AlignedBytes(64);
@@ -244,6 +257,7 @@ function checkNumbers(runs: readonly number[]): void {
   checkDecoded(block, values);
   checkRunReader(block, values);
   checkRange(block, values);
+  checkCodedNumbers(block, values);
   checkStatistics(block, values, isInteger);
   checkOlderReader(block, values);
 }
@@ -277,45 +291,18 @@ function checkInt64(runs: readonly number[]): void {
   expectRead('statistics', block, [block.shape.nullCount], [nulls.length]);
 }
 
-function stringVector(values: readonly (string | null)[]): Vector {
-  const offsets = new Uint32Array(values.length + 1);
-  const nulls = new Uint8Array((values.length + 7) >> 3);
-  for (const [row, value] of values.entries()) {
-    offsets[row + 1] = offsets[row]! + (value?.length ?? 0);
-    if (value === null) nulls[row >> 3]! |= 1 << (row & 7);
-  }
-  const bytes = new Uint8Array(Buffer.from(values.join(''), 'latin1'));
-  return { kind: 'str', offsets, bytes, nulls, nullCount: -1 };
-}
-
 function checkStrings(runs: readonly number[]): void {
   const distinct = pick([1, 3, 256, 1e9]);
-  const names = Array.from({ length: sumOf(runs) }, () => `meter ${below(distinct)}`);
+  const unit = pick(['', ' of the second floor in the main building']);
+  const names = Array.from({ length: sumOf(runs) }, () => `meter ${below(distinct)}${unit}`);
   const values = withEdgeRuns<string | null>(names, () => pick(STRING_EDGES));
   const type = pick([SqlType.BINARY, SqlType.NCHAR, SqlType.VARBINARY]);
   const block = encode(stringVector(values), type, runs);
   checkDecoded(block, values);
   const nulls = values.filter((value) => value === null);
   expectRead('statistics', block, [block.shape.nullCount], [nulls.length]);
-
-  const source = isDeflated(block.source, 0) ? inflate(block.source, 0) : block.source;
-  if (isCoded(source, 0)) {
-    const coded = decodeCoded({ source, at: 0, end: source.size }, values.length, scratch);
-    const texts = values.map((_, row) => vectorValue(coded.values, coded.codes[row]!));
-    const actual = texts.map((text) =>
-      text instanceof Uint8Array ? Buffer.from(text).toString('latin1') : text,
-    );
-    expectRead('coded', block, actual, values);
-  }
-  const wanted = pick(values) ?? '';
-  const text = Buffer.from(wanted, 'latin1');
-  const isWanted = (bytes: Uint8Array, from: number, to: number): boolean =>
-    text.equals(bytes.subarray(from, to));
-  const mask = new Uint8Array(values.length).fill(2);
-  markStrings({ source, at: 0, end: source.size }, block.shape, isWanted, mask);
-  const expected = values.map((value) => Number(value === wanted));
-  expectRead('strings', block, mask, expected);
-  expectRead('strings', block, [lacksString(source, 0, source.size, { type }, text)], [false]);
+  const coded = decodeDictionary(block.source, 0, values.length, scratch);
+  if (coded !== undefined) checkCoded(block, coded, values);
 }
 
 test('every reader of every encoding returns what was written, bit for bit', () => {
@@ -328,12 +315,11 @@ test('every reader of every encoding returns what was written, bit for bit', () 
     decoder: new Set(Object.keys(Encoding)),
     statistics: new Set(Object.keys(Encoding)),
     int64: new Set(['PLAIN', 'XOR']),
-    deflated: new Set(['PLAIN', 'XOR', 'STRINGS', 'DICTIONARY']),
+    deflated: new Set(['PLAIN', 'XOR', 'STRINGS', 'DICTIONARY', 'SORTED']),
     runs: new Set(['LINEAR', 'PACKED', 'SCALED', 'RUNS', 'SCALED_RUNS', 'TICKS']),
     range: new Set(['PACKED', 'SCALED']),
     sums: new Set(['LINEAR', 'PACKED']),
-    strings: new Set(['ALL_NULL', 'STRINGS', 'DICTIONARY']),
-    coded: new Set(['DICTIONARY']),
+    coded: new Set(['LINEAR', 'PACKED', 'SCALED', 'DICTIONARY', 'SORTED']),
     older: new Set(['LINEAR']),
   });
 });

@@ -1,5 +1,5 @@
 /** Null bitmaps: one bit per row, set for NULL, padded to a multiple of 8 bytes. */
-import { NULL_BIGINT, SqlType } from '@tdnode/common';
+import { NULL_BIGINT, SqlType, isNullString } from '@tdnode/common';
 import type { StrVector } from '@tdnode/common';
 import { align8 } from './aligned-bytes.ts';
 import type { AlignedBytes } from './aligned-bytes.ts';
@@ -17,21 +17,18 @@ export function appendNulls(out: AlignedBytes, values: Float64Array, rows: numbe
   }
 }
 
-/** Appends the bitmap of a string column if it has NULLs. Returns the NULL count. */
-export function appendStringNulls(out: AlignedBytes, vector: StrVector, rows: number): number {
-  const { nulls } = vector;
-  if (nulls === undefined) return 0;
-  const start = out.size;
-  const bits = appendEmpty(out, rows);
+/** Counts the NULLs of a string column, whatever its `nullCount` says. */
+export function countStringNulls(vector: StrVector, rows: number): number {
+  if (vector.nulls === undefined) return 0;
   let count = 0;
-  for (let i = 0; i < rows; i++) {
-    const bit = nulls[i >> 3]! & (1 << (i & 7));
-    if (bit === 0) continue;
-    bits[i >> 3]! |= bit;
-    count++;
-  }
-  if (count === 0) out.size = start;
+  for (let i = 0; i < rows; i++) if (isNullString(vector, i)) count++;
   return count;
+}
+
+/** Appends the bitmap of a string column. */
+export function appendStringNulls(out: AlignedBytes, vector: StrVector, rows: number): void {
+  const bits = appendEmpty(out, rows);
+  for (let i = 0; i < rows; i++) if (isNullString(vector, i)) bits[i >> 3]! |= 1 << (i & 7);
 }
 
 /**
@@ -61,14 +58,28 @@ export function restoreNulls(
   values: Float64Array,
   rows: number,
 ): void {
-  const { bytes } = source;
-  for (let from = 0, byte = at; from < rows; from += 8, byte++) {
-    const bits = bytes[byte]!;
-    if (bits === 0) continue;
-    for (let bit = 0; bit < 8; bit++) {
-      if ((bits & (1 << bit)) !== 0) values[from + bit] = NaN;
-    }
-  }
+  const { words } = source;
+  for (let from = 0, word = at >> 2; from < rows; from += 32, word++)
+    for (let bits = words[word]!; bits !== 0; bits ^= bits & -bits)
+      values[from + lowestBit(bits)] = NaN;
+}
+
+/** As `restoreNulls`, with the code of NULL. It is a loop of its own so that each sees one type of array. */
+export function setNullCodes(
+  source: AlignedBytes,
+  at: number,
+  codes: Int32Array,
+  rows: number,
+  nullCode: number,
+): void {
+  const { words } = source;
+  for (let from = 0, word = at >> 2; from < rows; from += 32, word++)
+    for (let bits = words[word]!; bits !== 0; bits ^= bits & -bits)
+      codes[from + lowestBit(bits)] = nullCode;
+}
+
+function lowestBit(bits: number): number {
+  return 31 - Math.clz32(bits & -bits);
 }
 
 /** Counts the 64-bit integers that equal the type's reserved NULL value. */

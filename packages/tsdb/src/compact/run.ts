@@ -4,7 +4,8 @@
  * deleted rows. The generator yields after about a block's worth of rows.
  *
  * Each table takes the cheapest correct path. A single long block, and blocks that are at least
- * half full and overlap no other rows, are copied without decoding. Short runs that do not overlap are appended from
+ * half full and overlap no other rows, are copied without decoding, unless the output's format encodes
+ * their strings differently. Short runs that do not overlap are appended from
  * their decoded blocks. Everything else goes through the merge cursor.
  */
 import type { SegmentOutput } from '../flush/output.ts';
@@ -15,7 +16,8 @@ import type { DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { ScratchPool } from '../cursor/scratch.ts';
 import type { SegmentEntry, TimeRange } from '../manifest/manifest.ts';
 import type { IndexedFile } from '../manifest/segment-file.ts';
-import type { ColumnKind } from '../segment/layouts.ts';
+import { hasStrings, type ColumnKind } from '../segment/layouts.ts';
+import { hasSorted } from '../segment/segment-format.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
 import { allRuns, type StoredRun } from '../segment/table-runs.ts';
 import { clipRanges, firstReaching } from '../time-ranges.ts';
@@ -51,7 +53,8 @@ export function* runCompaction(
   input: CompactionInput,
   output: SegmentOutput,
 ): Generator<void, void> {
-  output.begin(input.files[0]!.entry.partition, input.seq);
+  const mayHaveStrings = input.files.some((file) => file.reader().layouts.some(hasStrings));
+  output.begin(input.files[0]!.entry.partition, input.seq, mayHaveStrings);
   yield* new Merge(input, output).run();
   const versions = input.files.map((file) => file.entry.info.maxVersion);
   output.finish(input.maxVersion ?? Math.max(...versions));
@@ -127,7 +130,7 @@ class Merge {
     if (this.#withDeletes.size > 0) return false;
     if (this.#rows >= this.#output.sizes.shortRows) {
       const { block } = runs[0]!;
-      if (runs.length > 1 || block.isShared || !hasOnly(block, columns)) return false;
+      if (runs.length > 1 || !this.#canCopy(block, columns)) return false;
       this.#output.addCopy(block.raw());
       return true;
     }
@@ -151,8 +154,8 @@ class Merge {
     let to = -Infinity;
     for (const [i, { block, rows, tsFirst, tsLast }] of runs.entries()) {
       const isAlone = tsFirst > to && tsLast < (runs[i + 1]?.tsFirst ?? Infinity);
-      const isIntact = !this.#withDeletes.has(runs[i]!) && hasOnly(block, columns);
-      if (rows < minRows || !isAlone || block.isShared || !isIntact) {
+      const isIntact = !this.#withDeletes.has(runs[i]!) && this.#canCopy(block, columns);
+      if (rows < minRows || !isAlone || !isIntact) {
         to = Math.max(to, tsLast);
         continue;
       }
@@ -162,6 +165,13 @@ class Merge {
       yield;
     }
     if (next < runs.length) yield* this.#writeMerged(tid, columns, runs.slice(next), to);
+  }
+
+  /** Whether a block has only this table, and would be encoded alike in the output. */
+  #canCopy(block: StoredBlock, columns: readonly ColumnKind[]): boolean {
+    if (block.isShared || !hasOnly(block, columns)) return false;
+    const keepsEncodings = hasSorted(block.page.context.format) === hasSorted(this.#output.format);
+    return keepsEncodings || !hasStrings(block.layout);
   }
 
   /** Merges runs that ascend by their first time and reach up to `end`. No other run overlaps them. */

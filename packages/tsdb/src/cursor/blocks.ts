@@ -7,7 +7,6 @@ import {
   type CodedColumn,
   type SqlType,
   type Vector,
-  type TextTest,
   type ValueRange,
 } from '@tdnode/common';
 import type { ColumnKind } from '../segment/layouts.ts';
@@ -15,7 +14,7 @@ import type { OpenPiece } from './lane-head.ts';
 import { timestampGroupEnds, foldTimes, foldValues } from './duplicates.ts';
 import type { ColumnStats, ScanBlock } from './scan.ts';
 import type { BlockScratch } from './scratch.ts';
-import { concatVectors, sliceVector } from './vectors.ts';
+import { concatVectors, sliceCoded, sliceVector } from './vectors.ts';
 
 /** The time column's colId, in every schema. */
 export const TIME_COL_ID = 1;
@@ -79,14 +78,6 @@ export class PieceBlock implements ScanBlock {
     return this.#colIds[i] !== TIME_COL_ID && this.#open.test(i, range, bits);
   }
 
-  lacks(i: number, text: Uint8Array): boolean {
-    return this.#colIds[i] !== TIME_COL_ID && this.#open.lacks(i, text);
-  }
-
-  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
-    return this.#colIds[i] !== TIME_COL_ID && this.#open.mark(i, isWanted, mask);
-  }
-
   sums(i: number, bounds: Int32Array, count: number, into: Float64Array): boolean {
     if (this.#colIds[i] === TIME_COL_ID) return false;
     return this.#open.sums(i, { bounds, count, offset: 0 }, into);
@@ -132,6 +123,7 @@ export class RunsBlock implements ScanBlock {
    */
   #ends: Int32Array | undefined;
   readonly #columns: Vector[] = [];
+  readonly #coded: (CodedColumn | undefined)[] = [];
 
   /** `duplicateRows` is the number of rows that are merged into other rows. */
   constructor(
@@ -164,34 +156,11 @@ export class RunsBlock implements ScanBlock {
     if (this.#runs.length > 1 || this.#spec.colIds[i] === TIME_COL_ID) return undefined;
     const { open, from, to } = this.#runs[0]!;
     const whole = open.coded(i);
-    return whole && { ...whole, codes: whole.codes.subarray(from, to) };
+    return whole && (this.#coded[i] ??= sliceCoded(whole, from, to));
   }
 
   test(): boolean {
     return false;
-  }
-
-  lacks(i: number, text: Uint8Array): boolean {
-    if (this.#spec.colIds[i] === TIME_COL_ID) return false;
-    const pieces = new Set(this.#runs.map(({ open }) => open));
-    return [...pieces].every((open) => open.lacks(i, text));
-  }
-
-  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
-    if (this.rows < this.#runRows || this.#spec.colIds[i] === TIME_COL_ID) return false;
-    // Runs of two pieces may interleave, so evaluate each piece once instead of once per run.
-    const known = new Map<OpenPiece, Uint8Array>();
-    let row = 0;
-    for (const { open, from, to } of this.#runs) {
-      let own = known.get(open);
-      if (own === undefined) {
-        own = new Uint8Array(open.piece.rows);
-        if (!open.mark(i, isWanted, own)) return false;
-        known.set(open, own);
-      }
-      for (let at = from; at < to; at++) mask[row++] = own[at]!;
-    }
-    return true;
   }
 
   sums(i: number, bounds: Int32Array, count: number, into: Float64Array): boolean {

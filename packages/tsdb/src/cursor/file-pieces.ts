@@ -4,9 +4,9 @@
  */
 import {
   f64Vector,
+  isStringType,
   type CodedColumn,
   type Vector,
-  type TextTest,
   type ValueRange,
 } from '@tdnode/common';
 import type { ColumnScratch } from '../codec/column-scratch.ts';
@@ -19,7 +19,7 @@ import { lonePart, type StoredRun } from '../segment/table-runs.ts';
 import { DecodedPiece, type Piece } from './piece.ts';
 import type { ColumnStats, CursorSpec } from './scan.ts';
 import type { BlockScratch } from './scratch.ts';
-import { concatVectors, inType, nullVector } from './vectors.ts';
+import { concatVectors, inType, nullVector, sliceCoded } from './vectors.ts';
 
 /**
  * All rows of a block, with its statistics. Columns are decoded into the caller's scratch memory
@@ -61,22 +61,15 @@ export class BlockPiece implements Piece {
 
   coded(i: number, scratch: BlockScratch): CodedColumn | undefined {
     const index = this.#indexOf(i);
-    return index < 0 ? undefined : this.#block.readCoded(index, scratch.column(i));
+    if (index < 0) return undefined;
+    return this.#isCached
+      ? this.#block.cachedCoded(index)
+      : this.#block.readCoded(index, scratch.column(i));
   }
 
   test(i: number, range: ValueRange, bits: Int32Array): boolean {
     const index = this.#indexOf(i);
     return index >= 0 && this.#block.testColumn(index, range, bits);
-  }
-
-  lacks(i: number, text: Uint8Array): boolean {
-    const index = this.#indexOf(i);
-    return index < 0 || this.#block.lacksString(index, text);
-  }
-
-  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
-    const index = this.#indexOf(i);
-    return index >= 0 && this.#block.markStrings(index, isWanted, mask);
   }
 
   sums(i: number, ranges: RowRanges, into: Float64Array): boolean {
@@ -106,6 +99,8 @@ export class BlockPiece implements Piece {
 
 /** Decoding a run of this many rows by itself costs less than caching its block. */
 const UNCACHED_ROWS = 256;
+/** A shorter run gains too little from codes. */
+const MIN_CODED_ROWS = 32;
 
 /**
  * One table's rows in a shared block. A few rows are decoded by themselves, or copied from the
@@ -155,6 +150,16 @@ export class SharedRunPiece extends DecodedPiece implements Piece {
     const vector = isCached ? block.cachedColumn(index) : block.readRun(index, begin, to);
     const stored = concatVectors([{ vector, from: begin, to }], rows, scratch.column(i));
     return inType(stored, rows, this.#spec.types[i]!);
+  }
+
+  coded(i: number): CodedColumn | undefined {
+    const { block, begin, rows } = this.#run;
+    const index = block.columnIndex(this.#spec.colIds[i]!);
+    if (index < 0 || rows < MIN_CODED_ROWS) return undefined;
+    // Codes would need the whole block, while `column` decodes only this run's numbers.
+    if (this.#lonePart !== undefined && !isStringType(this.#spec.types[i]!)) return undefined;
+    const whole = block.cachedCoded(index);
+    return whole && sliceCoded(whole, begin, begin + rows);
   }
 
   /** Decodes only this run into `scratch`, if that is possible and faster. */

@@ -3,13 +3,8 @@
  * of a file or memtable that do not overlap in time (`piece.ts`). The merge decodes a piece's
  * timestamps only when it has to split the piece.
  */
-import {
-  firstRegularRow,
-  type CodedColumn,
-  type Vector,
-  type TextTest,
-  type ValueRange,
-} from '@tdnode/common';
+import { firstRegularRow, type CodedColumn, type Vector, type ValueRange } from '@tdnode/common';
+import { expandStrings } from '../codec/coded-strings.ts';
 import type { RowRanges } from '../codec/column-sums.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
 import { copyFloat64 } from '../memtable/widen.ts';
@@ -26,6 +21,8 @@ export class OpenPiece {
   #scratch: BlockScratch | undefined;
   #ts: Float64Array | undefined;
   readonly #columns: Vector[] = [];
+  /** Null for a column that has no codes. */
+  readonly #coded: (CodedColumn | null | undefined)[] = [];
   /** The decoded rows of each column. */
   readonly #decodedFrom: number[] = [];
   readonly #decodedTo: number[] = [];
@@ -77,27 +74,26 @@ export class OpenPiece {
   #decode(i: number, from: number, to: number): Vector {
     this.#decodedFrom[i] = from;
     this.#decodedTo[i] = to;
-    return (this.#columns[i] = this.piece.column(i, this.#memory(), from, to));
+    const scratch = this.#memory();
+    const coded = this.#coded[i];
+    // Strings whose codes are known need not be read again.
+    const vector =
+      coded?.values.kind === 'str'
+        ? expandStrings(coded, { rows: this.piece.rows, from, to }, scratch.column(i))
+        : this.piece.column(i, scratch, from, to);
+    return (this.#columns[i] = vector);
   }
 
   /** As `ScanBlock.coded`. */
   coded(i: number): CodedColumn | undefined {
-    return this.piece.coded?.(i, this.#memory());
+    if (this.#coded[i] === undefined)
+      this.#coded[i] = this.piece.coded?.(i, this.#memory()) ?? null;
+    return this.#coded[i] ?? undefined;
   }
 
   /** As `ScanBlock.test`. Returns false if the column is already decoded. */
   test(i: number, range: ValueRange, bits: Int32Array): boolean {
     return this.#columns[i] === undefined && this.piece.test(i, range, bits);
-  }
-
-  /** As `ScanBlock.lacks`. Returns false if the column is already decoded. */
-  lacks(i: number, text: Uint8Array): boolean {
-    return this.#columns[i] === undefined && this.piece.lacks(i, text);
-  }
-
-  /** As `ScanBlock.mark`. Returns false if the column is already decoded. */
-  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
-    return this.#columns[i] === undefined && this.piece.mark(i, isWanted, mask);
   }
 
   /** As `Piece.sums`. Returns false if the column is already decoded. */
@@ -111,6 +107,7 @@ export class OpenPiece {
     this.#scratch = undefined;
     this.#ts = undefined;
     this.#columns.length = 0;
+    this.#coded.length = 0;
   }
 
   #memory(): BlockScratch {

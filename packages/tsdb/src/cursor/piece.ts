@@ -6,7 +6,7 @@
  * in scan direction. A table's lanes are ordered oldest first, and that order resolves duplicate
  * timestamps.
  */
-import type { CodedColumn, Vector, TextTest, ValueRange } from '@tdnode/common';
+import type { CodedColumn, Vector, ValueRange } from '@tdnode/common';
 import type { BlockScratch } from './scratch.ts';
 import type { RowRanges } from '../codec/column-sums.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
@@ -30,10 +30,6 @@ export interface Piece {
   coded?(i: number, scratch: BlockScratch): CodedColumn | undefined;
   /** As in `ScanBlock`. */
   test(i: number, range: ValueRange, bits: Int32Array): boolean;
-  /** As in `ScanBlock`. */
-  lacks(i: number, text: Uint8Array): boolean;
-  /** As in `ScanBlock`. */
-  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean;
   /** As in `ScanBlock`, but the ranges may start at an offset. */
   sums(i: number, ranges: RowRanges, into: Float64Array): boolean;
   stats(i: number): ColumnStats | undefined;
@@ -42,14 +38,6 @@ export interface Piece {
 /** The base of pieces that can do nothing without decoding: no filters, sums or statistics. */
 export abstract class DecodedPiece {
   test(): boolean {
-    return false;
-  }
-
-  lacks(): boolean {
-    return false;
-  }
-
-  mark(): boolean {
     return false;
   }
 

@@ -32,8 +32,9 @@ export interface CursorSpec {
   readonly nullsOnly?: readonly boolean[] | undefined;
 }
 
-/** A block of the store has all the optional methods. */
-export type ScanBlock = Required<common.ScanBlock>;
+/** A block of the store has the optional members too. */
+export type ScanBlock = common.ScanBlock &
+  Required<Pick<common.ScanBlock, 'stride' | 'coded' | 'test' | 'sums'>>;
 
 /** A cursor over such blocks. */
 export type BlockCursor = common.BlockCursor<ScanBlock>;

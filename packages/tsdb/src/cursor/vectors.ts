@@ -6,6 +6,7 @@ import {
   isNullString,
   isStringType,
   vectorValue,
+  type CodedColumn,
   type I64Vector,
   type SqlType,
   type StrVector,
@@ -80,6 +81,16 @@ export function sliceVector(
         return concatStrings([{ vector, from, to }], to - from, scratch);
       return { ...vector, offsets: vector.offsets.subarray(from, to + 1), nullCount };
   }
+}
+
+/** Rows [from, to) of a coded column, as a view. Undefined if they are fewer than its values. */
+export function sliceCoded(
+  { values, size, codes }: CodedColumn,
+  from: number,
+  to: number,
+): CodedColumn | undefined {
+  if (to - from < size) return undefined;
+  return { kind: 'coded', values, size, codes: codes.subarray(from, to) };
 }
 
 /**

@@ -8,6 +8,8 @@ import { MANIFEST } from '../manifest/manifest-file.ts';
 import { segmentName, type SegmentEntry } from '../manifest/manifest.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import type { AppendTarget } from '../segment/file-appender.ts';
+import { hasSorted } from '../segment/segment-format.ts';
+import type { SegmentFormats } from '../segment/segment-types.ts';
 import { filterFile, predictEntry, type TableFilter } from './filter.ts';
 
 const NOTHING_HIDDEN = [{ from: -Infinity, to: Infinity }];
@@ -26,7 +28,7 @@ export interface ExtractPiece {
 export interface ExtractSource
   extends
     Pick<CompactionInput, 'columnsOf' | 'duplicates' | 'scratches'>,
-    Pick<OutputOptions, 'comp' | 'format' | 'sizes'> {
+    Pick<OutputOptions, 'comp' | 'formats' | 'sizes'> {
   readonly files: FileSet;
   readonly isWanted: TableFilter;
   /** The limit of a merged file. */
@@ -105,10 +107,11 @@ export class Extract {
     files: readonly SegmentFile[],
     seq: number,
   ): Generator<ExtractPiece | undefined, SegmentEntry | undefined> {
-    const { comp, format, sizes } = this.#source;
+    const { comp, sizes } = this.#source;
+    const formats = this.#formatsFor(files);
     const name = segmentName(files[0]!.entry.partition, seq);
     const ready: ExtractPiece[] = [];
-    const output = new SegmentOutput({ fs: collector(name, ready), dir: '', comp, format, sizes });
+    const output = new SegmentOutput({ fs: collector(name, ready), dir: '', comp, formats, sizes });
     for (const _ of this.#write(files, seq, output)) {
       do yield ready.shift();
       while (ready.length > 0);
@@ -122,12 +125,24 @@ export class Extract {
     return entry;
   }
 
+  #keepsBlocks(files: readonly SegmentFile[]): boolean {
+    const { formats, files: all } = this.#source;
+    const canShareBlocks = formats.withoutStrings >= 2;
+    return files.length === 1 && canShareBlocks && !all.tombstones.affects(files[0]!.entry);
+  }
+
+  /** Copied strings keep their encoding, so their file keeps its format until a compaction converts it. */
+  #formatsFor(files: readonly SegmentFile[]): SegmentFormats {
+    const { formats } = this.#source;
+    if (!this.#keepsBlocks(files)) return formats;
+    const { format } = files[0]!.reader();
+    return { ...formats, withStrings: hasSorted(format) ? format : formats.withoutStrings };
+  }
+
   #write(files: readonly SegmentFile[], seq: number, output: SegmentOutput): Generator<void, void> {
-    const { isWanted, columnsOf, duplicates, scratches, format } = this.#source;
+    const { isWanted, columnsOf, duplicates, scratches } = this.#source;
     const { tombstones } = this.#source.files;
-    const first = files[0]!;
-    const keepsBlocks = files.length === 1 && format >= 2 && !tombstones.affects(first.entry);
-    if (keepsBlocks) return filterFile(first, isWanted, seq, output);
+    if (this.#keepsBlocks(files)) return filterFile(files[0]!, isWanted, seq, output);
     const input: CompactionInput = {
       files,
       seq,

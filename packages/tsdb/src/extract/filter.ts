@@ -2,7 +2,7 @@
 import type { SegmentOutput } from '../flush/output.ts';
 import type { SegmentEntry } from '../manifest/manifest.ts';
 import type { IndexedFile } from '../manifest/segment-file.ts';
-import { columnKinds } from '../segment/layouts.ts';
+import { columnKinds, hasStrings } from '../segment/layouts.ts';
 import type { RowSource } from '../segment/segment-types.ts';
 import { PAGE_RUNS_MAX } from '../segment/segment-writer.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
@@ -48,7 +48,7 @@ export function* filterFile(
   /** The blocks with runs still to come: their numbers in the output, or their decoded rows. */
   const copied = new Map<StoredBlock, number>();
   const decoded = new Map<StoredBlock, RowSource>();
-  output.begin(file.entry.partition, seq);
+  output.begin(file.entry.partition, seq, file.reader().layouts.some(hasStrings));
   for (const run of allRuns(file.reader())) {
     const { tid, block, begin, rows } = run;
     if (begin === 0 && canCopy(block, isWanted))

@@ -7,6 +7,7 @@ import type {
   RawBlock,
   RowSource,
   SegmentFormat,
+  SegmentFormats,
 } from '../segment/segment-types.ts';
 import { SegmentWriter, type AdjacentTables, type BlockSizes } from '../segment/segment-writer.ts';
 
@@ -15,7 +16,7 @@ export interface OutputOptions {
   readonly fs: AppendTarget;
   readonly dir: string;
   readonly comp: Compression;
-  readonly format: SegmentFormat;
+  readonly formats: SegmentFormats;
   readonly sizes: BlockSizes;
 }
 
@@ -29,15 +30,22 @@ export class SegmentOutput {
   #writer: SegmentWriter | undefined;
   #partition = 0;
   #seq = 0;
+  #format: SegmentFormat;
   #reservation: Reservation | undefined;
   #spentBytes = 0;
 
   constructor(options: OutputOptions) {
     this.#options = options;
+    this.#format = options.formats.withStrings;
   }
 
   get sizes(): BlockSizes {
     return this.#options.sizes;
+  }
+
+  /** The format of the current file. */
+  get format(): SegmentFormat {
+    return this.#format;
   }
 
   /** The bytes that were written, or were about to be. */
@@ -55,7 +63,9 @@ export class SegmentOutput {
   }
 
   /** Selects the file that the following rows go to. */
-  begin(partition: number, seq: number): void {
+  begin(partition: number, seq: number, mayHaveStrings: boolean): void {
+    const { formats } = this.#options;
+    this.#format = mayHaveStrings ? formats.withStrings : formats.withoutStrings;
     this.#partition = partition;
     this.#seq = seq;
   }
@@ -86,7 +96,8 @@ export class SegmentOutput {
 
   #open(): SegmentWriter {
     if (this.#writer !== undefined) return this.#writer;
-    const { fs, comp, format, sizes } = this.#options;
+    const { fs, comp, sizes } = this.#options;
+    const format = this.#format;
     const path = this.#path(this.#partition, this.#seq);
     const beforeWrite = (bytes: number): void => {
       this.#spentBytes += bytes;

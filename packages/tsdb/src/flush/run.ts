@@ -39,7 +39,7 @@ const STEP_ROWS = 2048;
 /** Writes one file per step. */
 export function* runFlush(input: FlushInput, output: SegmentOutput): Generator<void, void> {
   for (const step of input.steps) {
-    output.begin(step.partition, step.seq);
+    output.begin(step.partition, step.seq, input.memtable.pool.hasStrings);
     yield* new PartitionFlush(input, step, output).run();
     output.finish(input.upTo);
     yield;

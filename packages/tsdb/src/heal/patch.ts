@@ -16,7 +16,7 @@ import { storedColumns } from './stored-columns.ts';
 /** The source files and the destination of a patch. */
 export interface PatchSource extends Pick<
   JobContext,
-  'duplicates' | 'sizes' | 'format' | 'scratches'
+  'duplicates' | 'sizes' | 'formats' | 'scratches'
 > {
   readonly fs: FileSystem;
   /** An empty folder. */
@@ -30,13 +30,13 @@ export function* writePatch(
   source: PatchSource,
   wanted: readonly Hole[],
 ): Generator<void, Manifest> {
-  const { fs, dir, files, duplicates, sizes, format, scratches } = source;
+  const { fs, dir, files, duplicates, sizes, formats, scratches } = source;
   const { flushedVersion, droppedTids, holes = [] } = files.manifest;
   const dropped = new Set(droppedTids);
   // The receiver orders the patch among its segments by this version. With `update 0` the first
   // write wins, so the patch must rank as the oldest.
   const maxVersion = duplicates === 'first' ? 0 : flushedVersion;
-  const output = new SegmentOutput({ fs, dir, comp: 2, format, sizes });
+  const output = new SegmentOutput({ fs, dir, comp: 2, formats, sizes });
   let isWritten = false;
   try {
     output.reserve(diskAccountOf(fs, dir), expectedBytes(files, wanted));

@@ -201,10 +201,10 @@ export class StoreHealer {
   /** Writes a patch for another replica into the empty folder `dir`, in small steps. Throws CorruptionError or NoRoomError. */
   *writePatch(holes: readonly Hole[], dir: string): Generator<void, Manifest> {
     const { fs, context, release } = this.#host;
-    const { files, duplicates, sizes, format, scratches } = context;
+    const { files, duplicates, sizes, formats, scratches } = context;
     files.retain();
     try {
-      return yield* writePatch({ fs, dir, files, duplicates, sizes, format, scratches }, holes);
+      return yield* writePatch({ fs, dir, files, duplicates, sizes, formats, scratches }, holes);
     } finally {
       release(files);
     }

@@ -214,7 +214,7 @@ function narrowed(
  * Locates a group's string column: its offsets (in 4-byte words), null bitmap and data (in bytes).
  * The result is meaningless if `index` is -1.
  */
-export function locateStrings(
+function locateStrings(
   pool: GroupPool,
   group: number,
   index: number,

@@ -1,4 +1,4 @@
-import { ColumnForm, SqlType, type PayloadGroup } from '@tdnode/common';
+import { ColumnForm, SqlType, isStringType, type PayloadGroup } from '@tdnode/common';
 import type { Measure } from '../codec/measure.ts';
 import { BufferViews } from './buffer-views.ts';
 import { grownInt32, grownUint32 } from './grow.ts';
@@ -70,6 +70,11 @@ export class GroupPool {
    * because only long ranges that scans read repeatedly are cached (`run-stats.ts`).
    */
   readonly #cachedStats = new Map<number, CachedRangeStats>();
+
+  /** Whether any group has a column of strings. */
+  get hasStrings(): boolean {
+    return this.#layouts.some(({ types }) => types.some(isStringType));
+  }
 
   /** The bytes that describe the groups. */
   get recordBytes(): number {

@@ -3,7 +3,7 @@
  * rows in pieces of up to a block's worth. The rows are given as runs, each consecutive rows of one
  * submit group.
  */
-import type { Vector, TextTest, ValueRange } from '@tdnode/common';
+import type { Vector, ValueRange } from '@tdnode/common';
 import type { ColumnStats, CursorSpec } from '../cursor/scan.ts';
 import type { BlockScratch } from '../cursor/scratch.ts';
 import { gatherColumn, gatherTs } from './gather.ts';
@@ -13,7 +13,6 @@ import { MergingLane } from './merging-lane.ts';
 import { clipRuns, type RunList, type RunRange } from './run-list.ts';
 import { rangeStats } from './run-stats.ts';
 import { testRuns } from './range-filter.ts';
-import { markRuns } from './string-filter.ts';
 import type { TableBatch } from './table-batch.ts';
 
 /** Up to a block's worth of rows of a memtable. */
@@ -57,15 +56,6 @@ class MemPiece implements MemoryPiece {
   test(i: number, values: ValueRange, bits: Int32Array): boolean {
     const { pool, columns } = this.#source;
     return testRuns(pool, this.range, columns[i]!, values, bits);
-  }
-
-  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
-    const { pool, columns } = this.#source;
-    return markRuns(pool, this.range, columns[i]!, isWanted, mask);
-  }
-
-  lacks(): boolean {
-    return false;
   }
 
   sums(): boolean {

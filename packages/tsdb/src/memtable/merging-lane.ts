@@ -45,14 +45,6 @@ class MergingPiece implements MemoryPiece {
     return false;
   }
 
-  mark(): boolean {
-    return false;
-  }
-
-  lacks(): boolean {
-    return false;
-  }
-
   sums(): boolean {
     return false;
   }

@@ -9,7 +9,7 @@ import { encodeFooter, encodeHeader } from './footer.ts';
 import { LayoutTable, columnKinds } from './layouts.ts';
 import { PageBuilder, type BlockEntry, type PageSummary } from './page-builder.ts';
 import { isRegular } from './regular-times.ts';
-import { BLOCK_REGULAR, FOOTER_BYTES, hasTicks, timesType } from './segment-format.ts';
+import { BLOCK_REGULAR, FOOTER_BYTES, hasSorted, hasTicks, timesType } from './segment-format.ts';
 import { appendPageEntries, type PageEntry } from './segment-index.ts';
 import type { Compression, RawBlock, SegmentFormat, SegmentInfo } from './segment-types.ts';
 import type { CollectedRows } from './shared-block.ts';
@@ -59,9 +59,10 @@ export class BlockWriter {
       this.#encoder.encode(out, f64Vector(ts, 0), { type, rows, comp, runs, mayUseTicks });
     }
     const columns = block.columns.toSorted((a, b) => a.colId - b.colId);
+    const mayUseSorted = hasSorted(this.#format);
     for (const { type, vector } of columns) {
       const offset = out.size - start;
-      this.#encoder.encode(out, vector, { type, rows, comp, runs });
+      this.#encoder.encode(out, vector, { type, rows, comp, runs, mayUseSorted });
       const { measured } = this.#encoder;
       const hasStats = vector.kind === 'f64';
       appendRecord(this.page.records, { type, rows, offset, hasStats, measured });

@@ -111,7 +111,7 @@ function footerCrc(header: Uint8Array, footer: Uint8Array): number {
 }
 
 function isFormat(number: number): number is SegmentFormat {
-  return number === 1 || number === 2 || number === 3;
+  return number === 1 || number === 2 || number === 3 || number === 4;
 }
 
 function hasMagic(view: DataView, at: number): boolean {

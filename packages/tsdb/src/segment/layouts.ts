@@ -5,7 +5,7 @@
  * On disk: u32 schema version, u32 column count, then u16 colId, u8 type and u8 0 for each column,
  * padded to 8. Columns ascend by colId.
  */
-import { assert, isSqlType } from '@tdnode/common';
+import { assert, isSqlType, isStringType } from '@tdnode/common';
 import type { SqlType } from '@tdnode/common';
 import { align8 } from '../codec/aligned-bytes.ts';
 import type { AlignedBytes } from '../codec/aligned-bytes.ts';
@@ -38,6 +38,11 @@ export function columnKinds(layout: Layout): readonly ColumnKind[] {
     kindsOfLayouts.set(layout, kinds);
   }
   return kinds;
+}
+
+/** Whether any column of a layout has a string type. */
+export function hasStrings(layout: Layout): boolean {
+  return columnKinds(layout).some(({ type }) => isStringType(type));
 }
 
 /** Index of a column in a layout, or -1. */

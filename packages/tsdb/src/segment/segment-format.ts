@@ -110,3 +110,8 @@ export function timesType(tsFirst: number, tsLast: number): SqlType {
 export function hasTicks(format: number, type: SqlType): boolean {
   return format >= 3 && type === SqlType.DOUBLE;
 }
+
+/** Whether strings have the encoding SORTED instead of DICTIONARY. */
+export function hasSorted(format: number): boolean {
+  return format >= 4;
+}

@@ -11,6 +11,7 @@ import type { FileHandle, FileSystem } from '@tdnode/common';
 import { BlockFetcher } from './block-fetcher.ts';
 import { readFooter, type IndexTrust } from './footer.ts';
 import { IndexPage } from './index-page.ts';
+import type { Layout } from './layouts.ts';
 import { PageCache } from './page-cache.ts';
 import { readSegmentIndex, type PageEntry, type SegmentIndex } from './segment-index.ts';
 import type { SegmentBytes, SegmentFormat, SegmentInfo } from './segment-types.ts';
@@ -23,6 +24,7 @@ const OWN_CACHE_BYTES = 4 << 20;
 
 /** The pages of an index, ascending by table and time. */
 export interface PagedIndex {
+  readonly layouts: readonly Layout[];
   readonly pages: readonly PageEntry[];
   /** Throws CorruptionError. */
   page(number: number): IndexPage;
@@ -31,6 +33,7 @@ export interface PagedIndex {
 /** An open segment. The caller must close it. */
 export class SegmentReader implements PagedIndex {
   readonly format: SegmentFormat;
+  readonly layouts: readonly Layout[];
   readonly info: SegmentInfo;
   readonly pages: readonly PageEntry[];
   readonly #index: SegmentIndex;
@@ -48,6 +51,7 @@ export class SegmentReader implements PagedIndex {
     const { format } = footer;
     this.#index = readSegmentIndex(file, footer);
     this.format = format;
+    this.layouts = this.#index.layouts;
     this.info = footer.info;
     this.pages = this.#index.pages;
     this.#loaded = this.pages.map(() => undefined);
@@ -61,7 +65,6 @@ export class SegmentReader implements PagedIndex {
       layouts,
       cache,
       fetcher,
-      inflated: undefined,
       lastTid: -1,
       isSequential: false,
       lastRuns: undefined,
@@ -120,7 +123,6 @@ export class SegmentReader implements PagedIndex {
 
   /** Frees the buffers of the last read. The reader stays usable. */
   release(): void {
-    this.#context.inflated = undefined;
     this.#context.fetcher.release();
   }
 

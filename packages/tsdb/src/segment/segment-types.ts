@@ -4,9 +4,15 @@ import type { ColumnKind, Layout } from './layouts.ts';
 
 /**
  * The segment format version. Format 2 adds blocks shared by several tables, a paged index and a
- * checksum per column. Format 3 adds only the encoding TICKS.
+ * checksum per column. Format 3 adds only the encoding TICKS, and format 4 only SORTED.
  */
-export type SegmentFormat = 1 | 2 | 3;
+export type SegmentFormat = 1 | 2 | 3 | 4;
+
+/** The formats of new files: of those with a column of strings, and of the others. */
+export interface SegmentFormats {
+  readonly withStrings: SegmentFormat;
+  readonly withoutStrings: SegmentFormat;
+}
 
 /**
  * A database's `comp`: 0 is plain, 1 uses the encodings, and 2 adds deflate where it saves space.

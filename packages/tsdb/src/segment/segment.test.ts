@@ -27,7 +27,7 @@ import type { StoredBlock } from './stored-block.ts';
 import { TableRuns, allRuns } from './table-runs.ts';
 
 const PATH = '/a.seg';
-const FORMATS = [1, 2] as const;
+const FORMATS = [1, 2, 4] as const;
 const fixture = (name: string) => new URL(`../../testdata/${name}.seg`, import.meta.url);
 const scratch = new ColumnScratch();
 
@@ -114,52 +114,6 @@ test.each(FORMATS.flatMap((format) => ([0, 1, 2] as const).map((comp) => [format
     expect(corruptParts(reader)).toEqual([]);
     reader.close();
     expect(fs.openPaths).toEqual([]);
-  },
-);
-
-test.each([0, 1, 2] as const)('a byte search finds the strings in a block of comp %i', (comp) => {
-  const reader = SegmentReader.open(segmentOf(exampleBlocks(), comp), PATH);
-  let texts = 0;
-  for (const block of blocksOf(reader))
-    for (const column of columnsOf(block)) {
-      const vector = block.readColumn(column, new ColumnScratch());
-      const lacks = (text: string): boolean =>
-        block.lacksString(column, Buffer.from(text, 'latin1'));
-      expect(lacks('no such text')).toBe(vector.kind === 'str');
-      for (const value of valuesOf(vector, block.rows)) {
-        if (typeof value !== 'string') continue;
-        texts++;
-        expect(lacks(value), value).toBe(false);
-      }
-    }
-  expect(texts).toBeGreaterThan(50);
-});
-
-test.each([0, 1, 2] as const)(
-  'a string filter marks the same rows as decoding, comp %i',
-  (comp) => {
-    const reader = SegmentReader.open(segmentOf(exampleBlocks(), comp), PATH);
-    let marked = 0;
-    for (const block of blocksOf(reader))
-      for (const column of columnsOf(block)) {
-        const rows = block.rows;
-        const vector = block.readColumn(column, new ColumnScratch());
-        const values = vector.kind === 'str' ? valuesOf(vector, rows) : [];
-        for (const text of ['no such text', ...new Set(values.filter((one) => one !== null))]) {
-          const mask = new Uint8Array(rows + 1).fill(7);
-          const bytes = Buffer.from(String(text), 'latin1');
-          const isWanted = (from: Uint8Array, at: number, end: number): boolean =>
-            bytes.equals(from.subarray(at, end));
-          const isReported = block.markStrings(column, isWanted, mask);
-          expect(isReported).toBe(vector.kind === 'str');
-          const wanted = isReported
-            ? values.map((value) => +(value === text))
-            : mask.subarray(0, rows);
-          expect([...mask], String(text)).toEqual([...wanted, 7]);
-          if (isReported) marked++;
-        }
-      }
-    expect(marked).toBeGreaterThan(5);
   },
 );
 

@@ -2,28 +2,24 @@
  * Reads one block of a segment. A block belongs to one table, or is shared: it then holds a few
  * rows (a run) of each of several tables, ascending by tid.
  */
-import { CorruptionError, SqlType, f64Vector } from '@tdnode/common';
-import type { CodedColumn, Vector, TextTest, ValueRange } from '@tdnode/common';
+import { CorruptionError, SqlType, f64Vector, isStringType } from '@tdnode/common';
+import type { CodedColumn, Vector, ValueRange } from '@tdnode/common';
 import type { AlignedBytes } from '../codec/aligned-bytes.ts';
-import {
-  decodeCoded,
-  decodeColumn,
-  inflate,
-  isCoded,
-  isDecodedWhole,
-  isDeflated,
-} from '../codec/column-decoder.ts';
+import { mayHaveShortRange, readCodedNumbers } from '../codec/coded-numbers.ts';
+import { decodeColumn, decodeDictionary, isDecodedWhole } from '../codec/column-decoder.ts';
 import type { ColumnLocation } from '../codec/column-decoder.ts';
 import { UnknownEncoding } from '../codec/column-format.ts';
 import { testColumn } from '../codec/column-range.ts';
 import { ColumnScratch } from '../codec/column-scratch.ts';
 import { sumColumn, type RowRanges } from '../codec/column-sums.ts';
+import { isDeflated } from '../codec/deflate.ts';
 import { hasRunReader, type RunReader } from '../codec/run-reader.ts';
-import { lacksString, markStrings, readStringNulls } from '../codec/string-filter.ts';
+import { emptyStrings } from '../codec/string-decoder.ts';
 import type { BlockFetcher } from './block-fetcher.ts';
 import { readStats, type RecordViews } from './block-records.ts';
 import { findColumn, type Layout } from './layouts.ts';
 import { CacheEntry, type PageCache } from './page-cache.ts';
+import { copyOf, copyOfCoded } from './owned-copies.ts';
 import { fillRegular, strideOf } from './regular-times.ts';
 import type { RunDirectory } from './run-directory.ts';
 import type { RunReaders } from './run-readers.ts';
@@ -41,9 +37,12 @@ const SPARSE_SCAN_RATIO = 3;
 const BLOCK_BITS = 16;
 /** Heap bytes of a cached vector. */
 const VECTOR_BYTES = 250;
+/** One table's rows in a shared block are too few to gain from a longer dictionary. */
+const MAX_CACHED_VALUES = 256;
 
 /** Used within one call only. */
 const work = new ColumnScratch();
+const workStats: BlockStats = { nullCount: 0, sum: 0, min: 0, max: 0, first: 0, last: 0 };
 
 /** What the blocks of one file share. */
 export interface FileContext {
@@ -52,10 +51,6 @@ export interface FileContext {
   readonly layouts: readonly Layout[];
   readonly cache: PageCache;
   readonly fetcher: BlockFetcher;
-  /**
-   * The column that was inflated last, because a filter and then its query read the same strings.
-   */
-  inflated: (ColumnLocation & { readonly block: StoredBlock; readonly column: number }) | undefined;
   /** The table whose rows were last read by themselves from a shared block, and whether it followed the one before. */
   lastTid: number;
   isSequential: boolean;
@@ -98,6 +93,8 @@ export class StoredBlock {
   #readsMost = true;
   /** Cached vectors: the times, then the columns. */
   #decoded: (Vector | undefined)[] | undefined;
+  /** Cached results of `cachedCoded`, by column, with null for undefined. */
+  #coded: (CodedColumn | null | undefined)[] | undefined;
   #cached: CacheEntry | undefined;
   #wasEvicted = false;
 
@@ -163,12 +160,28 @@ export class StoredBlock {
     return this.#decode(column, from, to, scratch);
   }
 
-  /** Decodes a column to its dictionary and codes. Undefined if it is not stored as such. */
+  /**
+   * Decodes a column to a dictionary and codes, backed by `scratch`. Undefined if it has neither a
+   * dictionary of strings nor numbers of a short range.
+   */
   readCoded(column: number, scratch: ColumnScratch): CodedColumn | undefined {
+    try {
+      if (!isStringType(this.#type(column))) return this.#readCodedNumbers(column, scratch);
+      const { source, at } = this.#locate(column);
+      return decodeDictionary(source, at, this.rows, scratch);
+    } catch (error) {
+      throw this.#asCorruption(error);
+    }
+  }
+
+  #readCodedNumbers(column: number, scratch: ColumnScratch): CodedColumn | undefined {
+    const { rows } = this;
+    // Only the statistics tell the range without decoding.
+    if (!this.stats(column, workStats) || workStats.nullCount === rows) return undefined;
+    const shape = { type: this.#type(column), rows, min: workStats.min, max: workStats.max };
+    if (!mayHaveShortRange(shape)) return undefined;
     const { source, at } = this.#locate(column);
-    return isCoded(source, at)
-      ? decodeCoded(this.#locateInflated(column), this.rows, scratch)
-      : undefined;
+    return readCodedNumbers(source, at, shape, scratch);
   }
 
   /**
@@ -224,15 +237,35 @@ export class StoredBlock {
     const vector =
       column === TIMES ? f64Vector(this.readTs(work), 0) : this.readColumn(column, work);
     const { copy, bytes } = copyOf(vector, this.rows);
+    (this.#decoded ??= [])[column + 1] = copy;
+    this.#charge(bytes);
+    return copy;
+  }
+
+  /** As `readCoded` if the dictionary is short, but decoded once for all tables of the block. */
+  cachedCoded(column: number): CodedColumn | undefined {
+    const known = this.#coded?.[column];
+    if (known !== undefined) {
+      this.#cached!.isUsed = true;
+      return known ?? undefined;
+    }
+    const coded = this.readCoded(column, work);
+    const isShort = coded !== undefined && coded.size <= MAX_CACHED_VALUES;
+    const { copy, bytes } = isShort ? copyOfCoded(coded, this.rows) : { copy: null, bytes: 0 };
+    (this.#coded ??= [])[column] = copy;
+    this.#charge(bytes);
+    return copy ?? undefined;
+  }
+
+  #charge(bytes: number): void {
     const { cache } = this.page.context;
     if (this.#wasEvicted) cache.growFor(bytes + VECTOR_BYTES);
     this.#cached ??= new CacheEntry(() => {
       this.#decoded = undefined;
+      this.#coded = undefined;
       this.#wasEvicted = true;
     });
-    (this.#decoded ??= [])[column + 1] = copy;
     cache.charge(this.#cached, bytes + VECTOR_BYTES);
-    return copy;
   }
 
   /** Takes the decoded columns out of the cache. */
@@ -244,8 +277,8 @@ export class StoredBlock {
   readNulls(column: number, scratch: ColumnScratch): Vector {
     const { rows } = this;
     const nullCount = this.#nullCount(column);
-    const place = nullCount > 0 && nullCount < rows ? this.#locateInflated(column) : undefined;
-    return readStringNulls(place, { rows, nullCount }, scratch);
+    if (nullCount === 0 || nullCount === rows) return emptyStrings(rows, nullCount > 0, scratch);
+    return this.#decode(column, 0, 0, scratch);
   }
 
   /**
@@ -258,25 +291,12 @@ export class StoredBlock {
     return testColumn(source, at, shape, range, bits);
   }
 
-  /** Returns true if it is certain that no value of the column contains this string. */
-  lacksString(column: number, text: Uint8Array): boolean {
-    const { source, at, end } = this.#locateInflated(column);
-    return lacksString(source, at, end, { type: this.#type(column) }, text);
-  }
-
-  /** Marks the rows whose string matches. Returns false if this is not a string column. */
-  markStrings(column: number, isWanted: TextTest, mask: Uint8Array): boolean {
-    const shape = { type: this.#type(column), rows: this.rows };
-    return markStrings(this.#locateInflated(column), shape, isWanted, mask);
-  }
-
   /**
    * Sums row ranges of an integer column. Returns false if the caller must decode the column
    * instead.
    */
   sumColumn(column: number, ranges: RowRanges, sums: Float64Array): boolean {
-    const stats = { nullCount: 0, sum: 0, min: 0, max: 0, first: 0, last: 0 };
-    if (!this.stats(column, stats) || stats.nullCount > 0) return false;
+    if (!this.stats(column, workStats) || workStats.nullCount > 0) return false;
     const { source, at } = this.#locate(column);
     const shape = { type: this.#type(column), rows: this.rows, nullCount: 0 };
     return sumColumn(source, at, shape, ranges, sums);
@@ -285,7 +305,6 @@ export class StoredBlock {
   /** Verifies every byte of the block, and returns where it is in memory. */
   verify(): ColumnLocation {
     this.#readsMost = true;
-    this.page.context.inflated = undefined;
     const { source, at } = this.#locate(TIMES);
     for (let column = 0; column < this.layout.colIds.length; column++) this.#locate(column);
     return { source, at, end: at + this.size };
@@ -330,9 +349,12 @@ export class StoredBlock {
         scratch,
       );
     } catch (error) {
-      if (error instanceof UnknownEncoding) throw this.#corrupt(error.message);
-      throw error;
+      throw this.#asCorruption(error);
     }
+  }
+
+  #asCorruption(error: unknown): unknown {
+    return error instanceof UnknownEncoding ? this.#corrupt(error.message) : error;
   }
 
   #ticksOf(times: Vector): Float64Array {
@@ -349,8 +371,6 @@ export class StoredBlock {
   #locate(column: number): ColumnLocation {
     const { context, parts } = this.page;
     const { words } = this.page.source;
-    if (context.inflated?.block === this && context.inflated.column === column)
-      return context.inflated;
     const from = this.#offsetOf(column);
     const to = this.#offsetOf(column + 1);
     const firstCrc = words[(parts.crc >> 2) + this.number]! >>> 0;
@@ -363,15 +383,6 @@ export class StoredBlock {
     const crc = column === TIMES ? firstCrc : words[crcs + column]! >>> 0;
     const part = { offset: this.offset + from, size: to - from, crc };
     return context.fetcher.fetch(this, part, this.#readsMost);
-  }
-
-  #locateInflated(column: number): ColumnLocation {
-    const place = this.#locate(column);
-    if (!isDeflated(place.source, place.at)) return place;
-    const source = inflate(place.source, place.at);
-    const inflated = { source, at: 0, end: source.size, block: this, column };
-    this.page.context.inflated = inflated;
-    return inflated;
   }
 
   /** Where a column begins in the block; after the last column, the block's size. */
@@ -396,15 +407,4 @@ export class StoredBlock {
   #corrupt(what: string): CorruptionError {
     return new CorruptionError(this.page.context.path, this.offset, what);
   }
-}
-
-function copyOf(vector: Vector, rows: number): { readonly copy: Vector; readonly bytes: number } {
-  if (vector.kind === 'f64')
-    return { copy: f64Vector(vector.data.slice(0, rows), vector.nullCount), bytes: 8 * rows };
-  if (vector.kind === 'i64')
-    return { copy: { ...vector, data: vector.data.slice(0, rows) }, bytes: 8 * rows };
-  const offsets = vector.offsets.slice(0, rows + 1);
-  const bytes = vector.bytes.slice(0, offsets[rows]);
-  const nulls = vector.nulls?.slice(0, (rows + 7) >> 3);
-  return { copy: { ...vector, offsets, bytes, nulls }, bytes: 5 * rows + bytes.length };
 }

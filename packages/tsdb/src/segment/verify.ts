@@ -63,6 +63,7 @@ export function withoutBadPages(index: PagedIndex, bad: readonly CorruptPart[]):
   const lost = new Set(bad.flatMap(({ page, block }) => (block === undefined ? [page] : [])));
   const kept = [...index.pages.keys()].filter((number) => !lost.has(number));
   return {
+    layouts: index.layouts,
     pages: kept.map((number) => index.pages[number]!),
     page: (number) => index.page(kept[number]!),
   };

@@ -138,7 +138,7 @@ export class CompactionPlanner {
 
   next(): NextRewrite {
     const { clock, context, meter, hasUndoableDrop } = this.#host;
-    if (!this.#knowsFormats && context.format >= 2) this.#findOldFormatFiles();
+    if (!this.#knowsFormats && context.formats.withoutStrings >= 2) this.#findOldFormatFiles();
     // Plans and their sizes depend on the measurements.
     if (meter.isBusy) return { kind: 'undecided' };
     const { stalled, hasGarbage } = this.#current;

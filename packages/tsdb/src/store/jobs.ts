@@ -14,7 +14,7 @@ import type { IndexedFile, SegmentFile } from '../manifest/segment-file.ts';
 import { neededTombstones } from '../manifest/tombstones.ts';
 import type { MemTable } from '../memtable/memtable.ts';
 import type { PartitionSpan } from '../partition.ts';
-import type { SegmentFormat } from '../segment/segment-types.ts';
+import type { SegmentFormats } from '../segment/segment-types.ts';
 import type { BlockSizes } from '../segment/segment-writer.ts';
 import type { Job } from './background.ts';
 import type { DroppedTables } from './dropped-tables.ts';
@@ -35,8 +35,7 @@ export interface JobContext {
   readonly scratches: ScratchPool;
   readonly duplicates: DuplicatePolicy;
   readonly sizes: BlockSizes;
-  /** The format of new files. */
-  readonly format: SegmentFormat;
+  readonly formats: SegmentFormats;
   readonly files: FileSet;
   readonly columnsOf: (tid: number) => readonly Column[] | undefined;
   /**

@@ -47,7 +47,8 @@ import { removedFiles } from '../retention/removed-files.ts';
 import { MemTable } from '../memtable/memtable.ts';
 import { PartitionSpan } from '../partition.ts';
 import { PageCache } from '../segment/page-cache.ts';
-import type { SegmentFormat } from '../segment/segment-types.ts';
+import { hasSorted } from '../segment/segment-format.ts';
+import type { SegmentFormat, SegmentFormats } from '../segment/segment-types.ts';
 import { blockRowsFor, blockSizes } from '../segment/segment-writer.ts';
 import type { UsageByOwner } from '../usage/file-usage.ts';
 import { SpaceMeter, type SegmentSpace } from '../usage/space-meter.ts';
@@ -269,7 +270,7 @@ export class Store {
       duplicates: this.#duplicates,
       scratches,
       comp: this.#comp,
-      format: this.#format,
+      formats: this.#formats,
       sizes: blockSizes(this.#db),
     });
   }
@@ -791,17 +792,22 @@ export class Store {
 
   get #output(): OutputOptions {
     const { fs, dir } = this.#options;
-    return { fs, dir, comp: this.#comp, format: this.#format, sizes: blockSizes(this.#db) };
+    return { fs, dir, comp: this.#comp, formats: this.#formats, sizes: blockSizes(this.#db) };
   }
 
   get #comp(): 0 | 1 | 2 {
     return this.#db.comp === 0 ? 0 : this.#db.comp === 1 ? 1 : 2;
   }
 
-  /** Only nanoseconds gain from format 3, so other files stay readable for earlier releases. */
-  get #format(): SegmentFormat {
-    const newest = this.#options.segmentFormat?.() ?? 3;
-    return newest === 3 && this.#db.precision !== 'ns' ? 2 : newest;
+  /**
+   * Only nanoseconds gain from format 3, and only strings from format 4, so other files stay readable
+   * for earlier releases.
+   */
+  get #formats(): SegmentFormats {
+    const newest = this.#options.segmentFormat?.() ?? 4;
+    const needed: SegmentFormat = this.#db.precision === 'ns' ? 3 : 2;
+    const withoutStrings = newest < needed ? newest : needed;
+    return { withStrings: hasSorted(newest) ? newest : withoutStrings, withoutStrings };
   }
 
   /** The memtables, oldest first. */
@@ -826,8 +832,8 @@ export class Store {
       get sizes() {
         return blockSizes(store.#db);
       },
-      get format() {
-        return store.#format;
+      get formats() {
+        return store.#formats;
       },
       get files() {
         return store.#files;
