@@ -21,7 +21,8 @@ async function closedRemotes() {
 /** Backs up `d` after these statements, and returns an empty server with the same target. */
 async function elsewhere(settings: object, ...statements: string[]) {
   const remotes = await closedRemotes();
-  const first = await openSite(remotes);
+  // Older levels would refuse the files with strings that a newer one writes.
+  const first = await openSite({ ...remotes, maxFeatureLevel: Level.sortedStrings - 1 });
   await first.run(...TABLES, ...statements, 'backup database d');
   const site = await openSite({ ...remotes, backupTarget: `file://${first.target}`, ...settings });
   site.clock.advance(1000);
@@ -71,29 +72,38 @@ test('a database is not restored without its rollup, but a supertable is', async
   expect(String(await run('restore stable d.m'))).toContain('states of rollup daily are left out');
 });
 
-test('nanoseconds that need a newer segment format are restored only where every dnode reads it', async () => {
-  const older = { maxFeatureLevel: Level.segmentTicks - 1 };
-  const backUp = async (settings: object): Promise<object> => {
-    const { run, target } = await openSite(settings);
-    await run("create database d precision 'ns'", 'create table n (ts timestamp, v int)');
-    await run(
-      'insert into n values (now, 1) (now + 1s, 2) (now + 3s, 3)',
-      'flush database d',
-      'backup database d',
-    );
-    return { backupTarget: `file://${target}` };
-  };
-  const restore = async (settings: object): Promise<unknown> => {
-    const site = await openSite(settings);
-    site.clock.advance(1000);
-    const outcome = await site.refusal('restore database d');
-    return outcome === 'accepted' ? site.column('select v from n') : outcome;
-  };
-  const [ofOlder, ofNewer] = [await backUp(older), await backUp({})];
-  expect(await restore({ ...ofOlder, ...older })).toEqual([1, 2, 3]);
-  expect(await restore(ofNewer)).toEqual([1, 2, 3]);
-  expect(await restore({ ...ofNewer, ...older })).toContain('needs feature level 38');
-});
+test.each([
+  ['nanoseconds', Level.segmentTicks, 'ns', 'int', [1, 2, 3]],
+  ['strings', Level.sortedStrings, 'ms', 'nchar(4)', ['1', '2', '3']],
+])(
+  '%s in a newer segment format are restored only from level %i on',
+  async (_, level, precision, type, values) => {
+    const older = { maxFeatureLevel: level - 1 };
+    const backUp = async (settings: object): Promise<object> => {
+      const { run, target } = await openSite(settings);
+      await run(
+        `create database d precision '${precision}'`,
+        `create table n (ts timestamp, v ${type})`,
+      );
+      await run(
+        'insert into n values (now, 1) (now + 1s, 2) (now + 3s, 3)',
+        'flush database d',
+        'backup database d',
+      );
+      return { backupTarget: `file://${target}` };
+    };
+    const restore = async (settings: object): Promise<unknown> => {
+      const site = await openSite(settings);
+      site.clock.advance(1000);
+      const outcome = await site.refusal('restore database d');
+      return outcome === 'accepted' ? site.column('select v from n') : outcome;
+    };
+    const [ofOlder, ofNewer] = [await backUp(older), await backUp({})];
+    expect(await restore({ ...ofOlder, ...older })).toEqual(values);
+    expect(await restore(ofNewer)).toEqual(values);
+    expect(await restore({ ...ofNewer, ...older })).toContain(`needs feature level ${level}`);
+  },
+);
 
 test('the extremes of integers come back in rows, tags and the states of a rollup', async () => {
   const { server, run, clock } = await openSite({ sqlDialect: 3, maxFirstStreamCompDelay: 1000 });

@@ -1,4 +1,5 @@
 /** The inner loops of scans, in WebAssembly with vector instructions (docs/internals/decisions/0010-vector-instructions.md). */
+export { checksum } from './checksum.ts';
 export { CHUNK_VALUES, MINI_BLOCK, type Chunk, type Scaling } from './chunk.ts';
 export { copyStrings, joinPrefixes } from './dictionaries.ts';
 export {

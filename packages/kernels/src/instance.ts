@@ -11,6 +11,9 @@ const PAGE_BYTES = 65_536;
 const SLACK_BYTES = 64;
 /** The size of each area for dictionaries of strings: 4,096 values of 64 bytes. */
 const DICTIONARY_BYTES = 256 * 1024;
+/** The longest message whose checksum a kernel computes, and the room for its tail or the zeros before it. */
+const MESSAGE_BYTES = 128 * 1024;
+const TAIL_BYTES = 320;
 /** The vectors that `borrowVector` can lend at a time: 4 MiB. */
 const LENT_VECTORS = 128;
 
@@ -32,6 +35,7 @@ interface Kernels {
     out: number,
     at: number,
   ): void;
+  foldMessage(at: number, tail: number, end: number, out: number): void;
   sum(at: number, end: number): number;
   extreme(at: number, end: number, sign: number): number;
   reduceRanges(
@@ -66,6 +70,9 @@ export interface Instance {
   /** The bytes that the kernels for dictionaries read, and those that they write. */
   readonly dictionaryIn: Uint8Array;
   readonly dictionaryOut: Uint8Array;
+  /** The bytes whose checksum is computed, which follow zeros, and what they are folded into. */
+  readonly message: Uint8Array;
+  readonly messageTail: Uint8Array;
   /** The row numbers of ranges. */
   readonly from: Int32Array;
   readonly to: Int32Array;
@@ -120,6 +127,8 @@ function instantiate(): Instance | null {
   // `joinPrefixes` loads, and then ignores, up to a string's length of bytes before its input.
   const dictionaryOut = reserve(DICTIONARY_BYTES);
   const dictionaryIn = reserve(DICTIONARY_BYTES);
+  const message = reserve(TAIL_BYTES + MESSAGE_BYTES) + TAIL_BYTES;
+  const messageTail = reserve(TAIL_BYTES);
   const results = reserve(8 * CHUNK_VALUES);
   const vectors = Array.from({ length: LENT_VECTORS }, () => reserve(8 * CHUNK_VALUES));
   const widths = reserve(CHUNK_VALUES / MINI_BLOCK);
@@ -143,6 +152,8 @@ function instantiate(): Instance | null {
     bits: new Int32Array(buffer, bits, CHUNK_VALUES / 32),
     dictionaryIn: new Uint8Array(buffer, dictionaryIn, DICTIONARY_BYTES),
     dictionaryOut: new Uint8Array(buffer, dictionaryOut, DICTIONARY_BYTES),
+    message: new Uint8Array(buffer, message, MESSAGE_BYTES),
+    messageTail: new Uint8Array(buffer, messageTail, TAIL_BYTES),
     from: new Int32Array(buffer, from, CHUNK_VALUES),
     to: new Int32Array(buffer, to, CHUNK_VALUES),
     results: new Float64Array(buffer, results, CHUNK_VALUES),

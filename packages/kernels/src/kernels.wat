@@ -284,6 +284,39 @@
       (local.set $ends (i32.add (local.get $ends) (i32.const 4)))
       (br_if $strings (i32.lt_u (local.get $ends) (local.get $end)))))
 
+  ;; ---- Checksums ----
+
+  ;; Shortens a message without changing its CRC-32, as `checksum.ts` explains. The bytes before
+  ;; `$tail` are folded into those from there to `$end`, and the result is written to `$out`. The 300
+  ;; bytes before `$at` must be 0. Its plain loop is zlib's.
+  (func $foldMessage (export "foldMessage") (param $at i32) (param $tail i32) (param $end i32) (param $out i32)
+    (local $back i32)
+    ;; Offsets cannot be negative, so all are counted from 300 bytes back.
+    (local.set $back (i32.sub (local.get $at) (i32.const 300)))
+    (local.set $tail (i32.sub (local.get $tail) (i32.const 300)))
+    (local.set $end (i32.sub (local.get $end) (i32.const 300)))
+    (loop $folded
+      (v128.store offset=300 (local.get $back)
+        (v128.xor
+          (v128.xor
+            (v128.xor (v128.load offset=300 (local.get $back)) (v128.load (local.get $back)))
+            (v128.xor (v128.load offset=89 (local.get $back)) (v128.load offset=117 (local.get $back))))
+          (v128.load offset=155 (local.get $back))))
+      (local.set $back (i32.add (local.get $back) (i32.const 16)))
+      (br_if $folded (i32.lt_u (local.get $back) (local.get $tail))))
+    ;; The bytes of the tail stay, so they are cleared before later ones would take them in.
+    (loop $kept
+      (v128.store (local.get $out)
+        (v128.xor
+          (v128.xor
+            (v128.xor (v128.load offset=300 (local.get $back)) (v128.load (local.get $back)))
+            (v128.xor (v128.load offset=89 (local.get $back)) (v128.load offset=117 (local.get $back))))
+          (v128.load offset=155 (local.get $back))))
+      (v128.store offset=300 (local.get $back) (v128.const i64x2 0 0))
+      (local.set $out (i32.add (local.get $out) (i32.const 16)))
+      (local.set $back (i32.add (local.get $back) (i32.const 16)))
+      (br_if $kept (i32.lt_u (local.get $back) (local.get $end)))))
+
   ;; ---- Doubles ----
 
   ;; The sum of doubles without NaN, in four parts that do not wait for each other.

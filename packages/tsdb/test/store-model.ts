@@ -228,7 +228,7 @@ export class StoreModel {
   /** The warnings and errors that were logged. */
   readonly warnings: string[] = [];
   /** The format of new files. */
-  format: SegmentFormat = 2;
+  format: SegmentFormat = 4;
   readonly cache = new PageCache();
   #fs: FileSystem;
 

@@ -29,7 +29,10 @@ export interface ColumnShape {
   readonly type: SqlType;
   readonly rows: number;
   readonly nullCount: number;
-  /** The caller reads rows `[skipped, wanted)`, by default all. Others may be left undecoded. */
+  /**
+   * The caller reads rows `[skipped, wanted)`, by default all. Others may be left undecoded. Of
+   * strings, a `wanted` of 0 reads only the NULLs.
+   */
   readonly skipped?: number;
   readonly wanted?: number;
   /**
@@ -51,7 +54,7 @@ export function decodeColumn(
   }
   const { type, rows, nullCount, skipped = 0, wanted = rows, runs } = shape;
   if (isStringType(type)) {
-    return decodeStrings(source, at, { rows, nullCount, from: skipped, to: wanted }, scratch);
+    return decodeStrings(source, at, { rows, nullCount, isNullsOnly: wanted === 0 }, scratch);
   }
   if ((source.bytes[at + 1]! & FLAG_INT64) !== 0) {
     return decodeInt64(source, at, shape, scratch);

@@ -115,11 +115,11 @@ test('a range filter selects the same rows as decoding', () => {
   expect(tested).toBeGreaterThan(80);
 });
 
-test('NULLs, exceptions and strings fall back to decoding', () => {
+test('exceptions fall back to decoding, but NULLs do not', () => {
   const walk = Array.from({ length: 256 }, (_, i) => ((i * 7) % 100) / 10);
   const isTested = (values: number[], type: SqlType) => found({ type, values }, 1, 2) !== undefined;
   expect(isTested(walk, SqlType.DOUBLE)).toBe(true);
-  expect(isTested(walk.with(3, NaN), SqlType.DOUBLE)).toBe(false);
+  expect(isTested(walk.with(3, NaN), SqlType.DOUBLE)).toBe(true);
   expect(isTested(walk.with(3, Math.PI), SqlType.DOUBLE)).toBe(false);
   expect(isTested(walk.with(3, -0), SqlType.DOUBLE)).toBe(false);
 });

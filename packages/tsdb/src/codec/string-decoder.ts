@@ -1,19 +1,18 @@
 /** Decodes a column of strings in any of its encodings. The column is not deflated. */
 import type { CodedColumn, StrVector } from '@tdnode/common';
 import type { AlignedBytes } from './aligned-bytes.ts';
-import { expandStrings } from './coded-strings.ts';
+import { expandNulls, expandStrings } from './coded-strings.ts';
 import { COLUMN_HEADER, Encoding, FLAG_NULLS, UnknownEncoding } from './column-format.ts';
 import type { ColumnScratch } from './column-scratch.ts';
 import { bitmapBytes } from './nulls.ts';
 import { readSorted } from './sorted-strings.ts';
 import { readDictionary, readStrings } from './strings.ts';
 
-/** A column's rows and NULLs, and the rows `[from, to)` whose strings the caller reads. */
+/** A column's rows and NULLs. With `isNullsOnly`, its strings may be left empty. */
 export interface StringsShape {
   readonly rows: number;
   readonly nullCount: number;
-  readonly from: number;
-  readonly to: number;
+  readonly isNullsOnly: boolean;
 }
 
 /** Whether the column at `at` is stored with a dictionary. */
@@ -35,16 +34,19 @@ export function decodeCodedStrings(
   return readDictionary(source, parts, rows, scratch);
 }
 
-/** The result is backed by `scratch`. Its NULLs are those of all rows, even if no string is read. */
+/** The result is backed by `scratch`. */
 export function decodeStrings(
   source: AlignedBytes,
   at: number,
   shape: StringsShape,
   scratch: ColumnScratch,
 ): StrVector {
-  const { rows, nullCount, from, to } = shape;
-  if (hasDictionary(source, at))
-    return expandStrings(decodeCodedStrings(source, at, rows, scratch), shape, scratch);
+  const { rows, nullCount, isNullsOnly } = shape;
+  if (hasDictionary(source, at)) {
+    const coded = decodeCodedStrings(source, at, rows, scratch);
+    if (!isNullsOnly) return expandStrings(coded, rows, scratch);
+    return { ...emptyStrings(rows, false, scratch), ...expandNulls(coded, rows, scratch) };
+  }
   const encoding = source.bytes[at]!;
   if (encoding === Encoding.ALL_NULL) return emptyStrings(rows, true, scratch);
   if (encoding !== Encoding.STRINGS)
@@ -52,7 +54,7 @@ export function decodeStrings(
   const bodyAt = bodyOf(source, at, rows);
   const nulls = hasBitmap(source, at) ? scratch.nulls(bitmapBytes(rows)) : undefined;
   nulls?.set(source.bytes.subarray(at + COLUMN_HEADER, bodyAt));
-  if (from === to) return { ...emptyStrings(rows, false, scratch), nulls, nullCount };
+  if (isNullsOnly) return { ...emptyStrings(rows, false, scratch), nulls, nullCount };
   const offsets = scratch.offsets(rows);
   const stored = readStrings(source, bodyAt, rows, offsets);
   const bytes = scratch.bytes(stored.length);

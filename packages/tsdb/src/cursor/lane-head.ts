@@ -79,7 +79,7 @@ export class OpenPiece {
     // Strings whose codes are known need not be read again.
     const vector =
       coded?.values.kind === 'str'
-        ? expandStrings(coded, { rows: this.piece.rows, from, to }, scratch.column(i))
+        ? expandStrings(coded, this.piece.rows, scratch.column(i))
         : this.piece.column(i, scratch, from, to);
     return (this.#columns[i] = vector);
   }

@@ -2,8 +2,8 @@
  * Reads parts of blocks (usually columns) into a read buffer of the page cache, and verifies the
  * checksum of each part that is used.
  */
-import { crc32 } from 'node:zlib';
 import { CorruptionError } from '@tdnode/common';
+import { checksum } from '@tdnode/kernels';
 import { AlignedBytes } from '../codec/aligned-bytes.ts';
 import type { ColumnLocation } from '../codec/column-decoder.ts';
 import type { PageCache, ReadBuffer } from './page-cache.ts';
@@ -29,9 +29,11 @@ export class BlockFetcher {
   readonly #file: SegmentBytes;
   readonly #cache: PageCache;
   #buffer: ReadBuffer | undefined;
-  /** The part in the buffer that was verified last. */
-  #verifiedOffset = -1;
-  #verifiedSize = 0;
+  /**
+   * The sizes, by offset, of the parts in the buffer that were verified since it was loaded. A filter
+   * and then its query often read the same columns.
+   */
+  readonly #verified = new Map<number, number>();
 
   constructor(file: SegmentBytes, cache: PageCache) {
     this.#file = file;
@@ -51,13 +53,12 @@ export class BlockFetcher {
     if (wanted.offset < buffer.from || wanted.offset + wanted.size > buffer.to)
       this.#load(buffer, wanted.offset, wanted.size);
     const at = offset - buffer.from;
-    if (offset !== this.#verifiedOffset || size !== this.#verifiedSize) {
-      if (crc32(buffer.memory.bytes.subarray(at, at + size)) !== part.crc) {
+    if (this.#verified.get(offset) !== size) {
+      if (checksum(buffer.memory.bytes.subarray(at, at + size)) !== part.crc) {
         buffer.from = buffer.to = 0;
         throw new CorruptionError(this.#file.path, block.offset, 'block has a wrong checksum');
       }
-      this.#verifiedOffset = offset;
-      this.#verifiedSize = size;
+      this.#verified.set(offset, size);
     }
     return { source: buffer.memory, at, end: at + size };
   }
@@ -73,7 +74,7 @@ export class BlockFetcher {
     const needed = Math.max(size, AHEAD_BYTES);
     if (capacity < needed || capacity > 4 * needed) buffer.memory = new AlignedBytes(needed);
     buffer.from = buffer.to = 0;
-    this.#verifiedOffset = -1;
+    this.#verified.clear();
     const { bytes } = buffer.memory;
     const got =
       (readsAhead ? this.#readAhead(bytes.subarray(0, AHEAD_BYTES), offset) : undefined) ??

@@ -7,10 +7,11 @@
  */
 import { crc32 } from 'node:zlib';
 import { readFileSync } from 'node:fs';
-import { CorruptionError, SqlType, f64Vector, seededRandom, vectorValue } from '@tdnode/common';
+import { CorruptionError, SqlType, f64Vector, seededRandom } from '@tdnode/common';
 import type { FileSystem, Vector } from '@tdnode/common';
 import { FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
+import { stringVector, valuesOf } from '../../test/string-vector.ts';
 import { exampleBlocks } from '../../testdata/example-blocks.ts';
 import { ColumnScratch } from '../codec/column-scratch.ts';
 import { corruptParts } from '../integrity/check.ts';
@@ -50,16 +51,6 @@ function segmentOf(
   const fs = new MemoryFileSystem();
   write(fs, blocks, comp, format);
   return fs;
-}
-
-/**
- * Copies the values, converting bytes to strings, because views change when the scratch is reused.
- */
-function valuesOf(vector: Vector, rows: number) {
-  return Array.from({ length: rows }, (_, i) => {
-    const value = vectorValue(vector, i);
-    return value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : value;
-  });
 }
 
 /** All of a block's data and metadata, as plain values. */
@@ -116,6 +107,23 @@ test.each(FORMATS.flatMap((format) => ([0, 1, 2] as const).map((comp) => [format
     expect(fs.openPaths).toEqual([]);
   },
 );
+
+test.each(FORMATS)('the NULLs of strings in format %i are read without the strings', (format) => {
+  const values = Array.from({ length: 300 }, (_, row) => (row % 7 === 0 ? null : `${row % 3}`));
+  const variants = [values, values.map((value, row) => value && String.fromCharCode(row % 256))];
+  const columns = variants.map((texts, i) => ({
+    colId: 2 + i,
+    type: SqlType.BINARY,
+    vector: stringVector(texts),
+  }));
+  const ts = Float64Array.from(values.keys());
+  const source = { tid: 1, schemaVersion: 1, rows: ts.length, ts, columns };
+  const [block] = blocksOf(SegmentReader.open(segmentOf([source], 2, format), PATH));
+  for (const column of columnsOf(block!))
+    expect(valuesOf(block!.readNulls(column, scratch), ts.length)).toEqual(
+      values.map((value) => value && ''),
+    );
+});
 
 test('columns are found by colId, and strides without reading', () => {
   const blocks = blocksOf(SegmentReader.open(segmentOf(exampleBlocks(), 2), PATH));

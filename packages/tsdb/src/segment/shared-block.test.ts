@@ -14,6 +14,7 @@ import {
 import type { Vector } from '@tdnode/common';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
+import { stringVector } from '../../test/string-vector.ts';
 import { exampleBlocks } from '../../testdata/example-blocks.ts';
 import { corruptParts } from '../integrity/check.ts';
 import { FileAppender } from './file-appender.ts';
@@ -138,6 +139,34 @@ test('a segment of format 3 still opens', () => {
   );
   expect(stored(fs, runs)).toEqual(lines(runs));
   if (process.env['WRITE_FIXTURE'] === '3') writeFileSync(fixture, fs.readFile(PATH));
+  fs.damage(PATH, () => new Uint8Array(readFileSync(fixture)));
+  expect(stored(fs, runs)).toEqual(lines(runs));
+});
+
+test('a segment of format 4 still opens', () => {
+  const fixture = new URL('../../testdata/segment-v4.seg', import.meta.url);
+  const texts: readonly ((row: number) => string | null)[] = [
+    (row) => (row % 11 === 3 ? null : `/api/items/${(row * row) % 701}`),
+    (row) => (row < 300 ? ['run', 'idle', 'fault'][(row >> 5) % 3]! : `step ${row % 7}`),
+    (row) => `${(row * 31) % 50} is not a known code of an error`,
+    (row) => `${(row * 7919) % 1009} requests were retried`,
+    () => 'ok',
+  ];
+  const ts = Float64Array.from({ length: 600 }, (_, row) => 1.6e12 + row * 1000);
+  const source: RowSource = {
+    schemaVersion: 1,
+    columns: texts.map((_, i) => ({ colId: 2 + i, type: SqlType.BINARY })),
+    ts,
+    vectors: texts.map((text) => stringVector(Array.from(ts, (_, row) => text(row)))),
+  };
+  const runs: Run[] = [
+    [1, source, 0, 600],
+    [2, source, 1, 200],
+    [3, source, 250, 450],
+  ];
+  const fs = write(runs, { comp: 2, format: 4 });
+  expect(stored(fs, runs)).toEqual(lines(runs));
+  if (process.env['WRITE_FIXTURE'] === '4') writeFileSync(fixture, fs.readFile(PATH));
   fs.damage(PATH, () => new Uint8Array(readFileSync(fixture)));
   expect(stored(fs, runs)).toEqual(lines(runs));
 });

@@ -424,7 +424,7 @@ function run(model: StoreModel, op: Operation, held: Reading[]): void {
       store.close();
       return keepingLimit(model, () => model.reopen());
     case 'format':
-      model.format = model.format === 1 ? 2 : 1;
+      model.format = ({ 1: 2, 2: 4, 3: 4, 4: 1 } as const)[model.format];
       model.cache.limitBytes = model.format === 1 ? 0 : 8000;
       return;
     case 'compact':
