@@ -4,16 +4,15 @@
  *
  *   0  u32  bytes of this encoding
  *   4  u32  bytes of the decoded values
- *   8  the packed prefixes, the packed lengths of the suffixes, and the suffixes; padded to 8
+ *   8  the prefixes and the lengths of the suffixes (`lengths.ts`), and the suffixes; padded to 8
  */
 import type { StrVector, Vector } from '@tdnode/common';
 import { joinPrefixes } from '@tdnode/kernels';
 import { align8, type AlignedBytes } from './aligned-bytes.ts';
 import { UnknownEncoding } from './column-format.ts';
 import { ColumnScratch } from './column-scratch.ts';
-import { readPacked } from './distances.ts';
 import type { DistinctStrings } from './distinct-strings.ts';
-import { appendPacked } from './packed-integers.ts';
+import { appendLengths, readLengths } from './lengths.ts';
 import { RecentValues } from './recent-values.ts';
 import type { StringSorter } from './string-sorter.ts';
 
@@ -59,7 +58,7 @@ export function appendFrontCoded(
   out.size += HEADER_BYTES;
   const numbers = work.f64(count);
   numbers.set(prefixes.subarray(0, count));
-  appendPacked(out, numbers, count, 0);
+  appendLengths(out, numbers, count);
   let valueBytes = 0;
   let suffixBytes = 0;
   for (let i = 0; i < count; i++) {
@@ -68,7 +67,7 @@ export function appendFrontCoded(
     valueBytes += length;
     suffixBytes += length - prefixes[i]!;
   }
-  appendPacked(out, numbers, count, 0);
+  appendLengths(out, numbers, count);
   out.reserve(suffixBytes);
   const target = out.bytes;
   let at = out.size;
@@ -121,8 +120,8 @@ function decode(
   const { distinct } = shape;
   const prefixes = work.i32(distinct);
   const lengths = work.i32High(distinct);
-  const lengthsAt = readPacked(source, at + HEADER_BYTES, prefixes, distinct);
-  const suffixesAt = readPacked(source, lengthsAt, lengths, distinct);
+  const lengthsAt = readLengths(source, at + HEADER_BYTES, prefixes, distinct);
+  const suffixesAt = readLengths(source, lengthsAt, lengths, distinct);
   const offsets = scratch?.valueOffsets(distinct + 1) ?? new Uint32Array(distinct + 2);
   const suffixesEnd = suffixesAt + placeValues(prefixes, lengths, distinct, offsets);
   const size = offsets[distinct]!;

@@ -5,23 +5,24 @@
  *
  *   0  u32  copies
  *   4  u32  literals
- *   8  the packed literals. If there are copies, three more packed arrays follow, with for each
+ *   8  the packed literals. If there are copies, three arrays (`lengths.ts`) follow, with for each
  *      copy: the literals since the last copy, how many rows back it reads, and its rows.
  */
 import type { AlignedBytes } from './aligned-bytes.ts';
 import { bitWidth } from './bit-packing.ts';
 import { UnknownEncoding } from './column-format.ts';
 import { ColumnScratch } from './column-scratch.ts';
-import { readCodes, readPacked } from './distances.ts';
+import { readCodes } from './distances.ts';
+import { appendLengths, readLengths } from './lengths.ts';
 import { appendPacked } from './packed-integers.ts';
 
 const HEADER_BYTES = 8;
 /** The shortest copy of the row before, and the shortest from further back. */
 const MIN_RUN_ROWS = 6;
 const MIN_CYCLE_ROWS = 32;
-/** Estimates of what a copy costs, and the headers of the three arrays. */
+/** Estimates of what a copy costs, and what the three arrays take besides. */
 const COPY_BITS = 20;
-const ARRAYS_BITS = 3 * 24 * 8;
+const ARRAYS_BITS = 3 * 16 * 8;
 /** Copies take longer to decode, so they must shrink the codes to this share. */
 const WORTH_COPYING = 0.75;
 /** A copy of fewer rows is faster in a loop than in a call. */
@@ -44,7 +45,7 @@ const lengthScratch = new ColumnScratch();
 /** By the hash of `MIN_CYCLE_ROWS` codes, the first row at which they begin. */
 const firstRows = new Int32Array(1 << SLOT_BITS);
 
-/** Appends codes below `size`, at a multiple of 8. */
+/** Appends the codes, which are below `size`, of a block's rows at a multiple of 8. */
 export function appendRowCodes(
   out: AlignedBytes,
   codes: Int32Array,
@@ -66,7 +67,7 @@ export function appendRowCodes(
   appendPacked(out, packed, literals, 0);
   if (copies === 0) return;
   for (const scratch of [gapScratch, distanceScratch, lengthScratch])
-    appendPacked(out, scratch.f64(copies), copies, 0);
+    appendLengths(out, scratch.f64(copies), copies);
 }
 
 /** Divides the rows greedily into literals and copies, and writes both to the scratches. */
@@ -152,9 +153,9 @@ export function readRowCodes(
   const gaps = gapScratch.i32(copies);
   const distances = distanceScratch.i32(copies);
   const lengths = lengthScratch.i32(copies);
-  const distancesAt = readPacked(source, gapsAt, gaps, copies);
-  const lengthsAt = readPacked(source, distancesAt, distances, copies);
-  readPacked(source, lengthsAt, lengths, copies);
+  const distancesAt = readLengths(source, gapsAt, gaps, copies);
+  const lengthsAt = readLengths(source, distancesAt, distances, copies);
+  readLengths(source, lengthsAt, lengths, copies);
   let row = 0;
   let literal = 0;
   for (let copy = 0; copy < copies; copy++) {
