@@ -63,7 +63,9 @@ export function readCodedNumbers(
   const isScaled = encoding === Encoding.SCALED && source.words[(at >> 2) + 1] === 0;
   const isConstant = encoding === Encoding.LINEAR && source.doubles[(bodyAt >> 3) + 1] === 0;
   if (!isScaled && !isConstant && encoding !== Encoding.PACKED) return undefined;
-  const origin = source.doubles[bodyAt >> 3]!;
+  const first = source.doubles[bodyAt >> 3]!;
+  // Only a constant can be -0, since other values are sums with their distance.
+  const origin = isConstant ? first : first + 0;
   const places = isScaled ? source.bytes[at + 2]! : 0;
   const count = isConstant ? 1 : Math.round(shape.max * unscaler(places, false)) - origin + 1;
   if (!(Number.isInteger(count) && count >= 1 && count <= maxCount(rows))) return undefined;

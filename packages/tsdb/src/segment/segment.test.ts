@@ -297,6 +297,25 @@ test.each(FORMATS)(
   },
 );
 
+test('a dictionary that contradicts itself is corrupt, although its checksum is right', () => {
+  const ts = Float64Array.from({ length: 100 }, (_, row) => row);
+  const vector = stringVector(Array.from(ts, (row) => `state ${row % 3}`));
+  const columns = [{ colId: 2, type: SqlType.BINARY, vector }];
+  const source = { tid: 1, schemaVersion: 1, rows: ts.length, ts, columns };
+  const raw = blocksOf(SegmentReader.open(segmentOf([source], 2, 4), PATH))[0]!.raw();
+  const bytes = raw.bytes.slice();
+  const columnAt = Buffer.from(raw.records).readUInt32LE(4);
+  // The header's count of distinct values.
+  Buffer.from(bytes.buffer).writeUInt32LE(1e9, columnAt + 4);
+  const fs = new MemoryFileSystem();
+  const writer = new SegmentWriter(fs, PATH, { comp: 2, format: 4 });
+  writer.addCopy({ ...raw, bytes });
+  writer.finish({ maxVersion: 1 });
+  const [block] = blocksOf(SegmentReader.open(fs, PATH));
+  expect(() => block!.readColumn(0, scratch)).toThrow(CorruptionError);
+  expect(() => block!.readCoded(0, scratch)).toThrow(CorruptionError);
+});
+
 const isSame = (actual: Float64Array, expected: Float64Array) =>
   expected.every((value, i) => Object.is(actual[i], value));
 
