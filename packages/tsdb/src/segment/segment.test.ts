@@ -7,10 +7,11 @@
  */
 import { crc32 } from 'node:zlib';
 import { readFileSync } from 'node:fs';
-import { CorruptionError, SqlType, f64Vector, seededRandom, vectorValue } from '@tdnode/common';
+import { CorruptionError, SqlType, f64Vector, seededRandom } from '@tdnode/common';
 import type { FileSystem, Vector } from '@tdnode/common';
 import { FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
+import { stringVector, valuesOf } from '../../test/string-vector.ts';
 import { exampleBlocks } from '../../testdata/example-blocks.ts';
 import { ColumnScratch } from '../codec/column-scratch.ts';
 import { corruptParts } from '../integrity/check.ts';
@@ -27,7 +28,7 @@ import type { StoredBlock } from './stored-block.ts';
 import { TableRuns, allRuns } from './table-runs.ts';
 
 const PATH = '/a.seg';
-const FORMATS = [1, 2] as const;
+const FORMATS = [1, 2, 4] as const;
 const fixture = (name: string) => new URL(`../../testdata/${name}.seg`, import.meta.url);
 const scratch = new ColumnScratch();
 
@@ -50,16 +51,6 @@ function segmentOf(
   const fs = new MemoryFileSystem();
   write(fs, blocks, comp, format);
   return fs;
-}
-
-/**
- * Copies the values, converting bytes to strings, because views change when the scratch is reused.
- */
-function valuesOf(vector: Vector, rows: number) {
-  return Array.from({ length: rows }, (_, i) => {
-    const value = vectorValue(vector, i);
-    return value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : value;
-  });
 }
 
 /** All of a block's data and metadata, as plain values. */
@@ -117,51 +108,22 @@ test.each(FORMATS.flatMap((format) => ([0, 1, 2] as const).map((comp) => [format
   },
 );
 
-test.each([0, 1, 2] as const)('a byte search finds the strings in a block of comp %i', (comp) => {
-  const reader = SegmentReader.open(segmentOf(exampleBlocks(), comp), PATH);
-  let texts = 0;
-  for (const block of blocksOf(reader))
-    for (const column of columnsOf(block)) {
-      const vector = block.readColumn(column, new ColumnScratch());
-      const lacks = (text: string): boolean =>
-        block.lacksString(column, Buffer.from(text, 'latin1'));
-      expect(lacks('no such text')).toBe(vector.kind === 'str');
-      for (const value of valuesOf(vector, block.rows)) {
-        if (typeof value !== 'string') continue;
-        texts++;
-        expect(lacks(value), value).toBe(false);
-      }
-    }
-  expect(texts).toBeGreaterThan(50);
+test.each(FORMATS)('the NULLs of strings in format %i are read without the strings', (format) => {
+  const values = Array.from({ length: 300 }, (_, row) => (row % 7 === 0 ? null : `${row % 3}`));
+  const variants = [values, values.map((value, row) => value && String.fromCharCode(row % 256))];
+  const columns = variants.map((texts, i) => ({
+    colId: 2 + i,
+    type: SqlType.BINARY,
+    vector: stringVector(texts),
+  }));
+  const ts = Float64Array.from(values.keys());
+  const source = { tid: 1, schemaVersion: 1, rows: ts.length, ts, columns };
+  const [block] = blocksOf(SegmentReader.open(segmentOf([source], 2, format), PATH));
+  for (const column of columnsOf(block!))
+    expect(valuesOf(block!.readNulls(column, scratch), ts.length)).toEqual(
+      values.map((value) => value && ''),
+    );
 });
-
-test.each([0, 1, 2] as const)(
-  'a string filter marks the same rows as decoding, comp %i',
-  (comp) => {
-    const reader = SegmentReader.open(segmentOf(exampleBlocks(), comp), PATH);
-    let marked = 0;
-    for (const block of blocksOf(reader))
-      for (const column of columnsOf(block)) {
-        const rows = block.rows;
-        const vector = block.readColumn(column, new ColumnScratch());
-        const values = vector.kind === 'str' ? valuesOf(vector, rows) : [];
-        for (const text of ['no such text', ...new Set(values.filter((one) => one !== null))]) {
-          const mask = new Uint8Array(rows + 1).fill(7);
-          const bytes = Buffer.from(String(text), 'latin1');
-          const isWanted = (from: Uint8Array, at: number, end: number): boolean =>
-            bytes.equals(from.subarray(at, end));
-          const isReported = block.markStrings(column, isWanted, mask);
-          expect(isReported).toBe(vector.kind === 'str');
-          const wanted = isReported
-            ? values.map((value) => +(value === text))
-            : mask.subarray(0, rows);
-          expect([...mask], String(text)).toEqual([...wanted, 7]);
-          if (isReported) marked++;
-        }
-      }
-    expect(marked).toBeGreaterThan(5);
-  },
-);
 
 test('columns are found by colId, and strides without reading', () => {
   const blocks = blocksOf(SegmentReader.open(segmentOf(exampleBlocks(), 2), PATH));
@@ -334,6 +296,25 @@ test.each(FORMATS)(
     expect(readBlock(blocksOf(reader)[2]!)).toEqual(sourceBlock(exampleBlocks()[2]!));
   },
 );
+
+test('a dictionary that contradicts itself is corrupt, although its checksum is right', () => {
+  const ts = Float64Array.from({ length: 100 }, (_, row) => row);
+  const vector = stringVector(Array.from(ts, (row) => `state ${row % 3}`));
+  const columns = [{ colId: 2, type: SqlType.BINARY, vector }];
+  const source = { tid: 1, schemaVersion: 1, rows: ts.length, ts, columns };
+  const raw = blocksOf(SegmentReader.open(segmentOf([source], 2, 4), PATH))[0]!.raw();
+  const bytes = raw.bytes.slice();
+  const columnAt = Buffer.from(raw.records).readUInt32LE(4);
+  // The header's count of distinct values.
+  Buffer.from(bytes.buffer).writeUInt32LE(1e9, columnAt + 4);
+  const fs = new MemoryFileSystem();
+  const writer = new SegmentWriter(fs, PATH, { comp: 2, format: 4 });
+  writer.addCopy({ ...raw, bytes });
+  writer.finish({ maxVersion: 1 });
+  const [block] = blocksOf(SegmentReader.open(fs, PATH));
+  expect(() => block!.readColumn(0, scratch)).toThrow(CorruptionError);
+  expect(() => block!.readCoded(0, scratch)).toThrow(CorruptionError);
+});
 
 const isSame = (actual: Float64Array, expected: Float64Array) =>
   expected.every((value, i) => Object.is(actual[i], value));
