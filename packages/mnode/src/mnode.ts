@@ -504,7 +504,7 @@ class LocalMnode implements Mnode {
   async tables(db: string, names: readonly string[]): Promise<(TableMeta | undefined)[]> {
     if (!this.hasLease) await this.awaitLease();
     const state = requireDb(this.#context, db, internal);
-    await awaitDelivery(this.#context, state, names);
+    await awaitDelivery(this.#context, state, names, 'applied');
     return names.map((name) => tableMeta(state, name));
   }
 

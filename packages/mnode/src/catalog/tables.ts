@@ -22,6 +22,7 @@ import {
 } from '@tdnode/contracts';
 import type { CreateSupertable, CreateTable } from '@tdnode/sql';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
+import type { DeliveryStage } from '../delivery/change-sender.ts';
 import { creatorOf, requireWithinLimits } from '../rights/table-limits.ts';
 import { schemaOfTable, type DbState, type SchemaState } from '../sdb/db-state.ts';
 import { creatorRecords } from '../sdb/definitions.ts';
@@ -169,12 +170,13 @@ export async function awaitDelivery(
   { sender }: Pick<Context, 'sender'>,
   db: DbState,
   names: readonly string[],
+  stage: DeliveryStage = 'confirmed',
 ): Promise<readonly unknown[]> {
   if (!db.vgroups.some((vgroup) => sender.mayLackChanges(vgroup))) return [];
   const vgIds = new Set(names.map((name) => tableMeta(db, name)?.vgId));
   const isAnywhere = vgIds.has(SUPERTABLE_VGID);
   const concerned = db.vgroups.filter(({ vgId }) => isAnywhere || vgIds.has(vgId as VgId));
-  return sender.catchUp(concerned);
+  return sender.catchUp(concerned, stage);
 }
 
 /** Returns the metadata of a table or supertable, or undefined if there is none. */

@@ -5,7 +5,7 @@
 import { TaosError, type VgId } from '@tdnode/common';
 import { encodeChanges, taggedSupertable, versionWithLevel } from '@tdnode/contracts';
 import { MemoryFileSystem } from '@tdnode/testkit';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { defaultMnodeConfig } from '../config.ts';
 import { responseOf, openHarness, rootSession, type Harness } from '../testing/harness.ts';
 import { expectAgreement } from '../testing/visible.ts';
@@ -153,4 +153,29 @@ test('an unreachable vgroup has only one request in flight, however long it take
     await new Promise((resolve) => setImmediate(resolve));
   }
   expect(asked).toBe(1);
+});
+
+/** Opens the mnode again without a checkpoint, so that it does not know which changes were confirmed. */
+async function failedOver(first: Harness): Promise<Harness> {
+  // As in a vgroup without a quorum, reads are answered, and writes fail or wait.
+  const write = vi.spyOn(first.vnodes, 'write').mockRejectedValue(new Error('no quorum'));
+  const harness = await openHarness(first);
+  expect(write).toHaveBeenCalled();
+  write.mockReturnValue(new Promise(() => {}));
+  return harness;
+}
+
+test('lookups at a new leader do not wait for a write to a vgroup that has all changes', async () => {
+  const { mnode } = await failedOver(await withTables());
+  for (const name of ['t0', 's']) expect(await mnode.tables('d', [name])).toMatchObject([{ name }]);
+});
+
+test('a lookup at a new leader waits for a vgroup that lacks a change', async () => {
+  const first = await withTables();
+  first.vnodes.failure = new Error('its host is away');
+  await run(first, 'create table t1 using s tags (5, 6)');
+  first.vnodes.failure = undefined;
+  const { mnode } = await failedOver(first);
+  const nextIteration = new Promise((resolve) => setImmediate(resolve, 'waiting'));
+  expect(await Promise.race([mnode.tables('d', ['t1']), nextIteration])).toBe('waiting');
 });

@@ -48,13 +48,18 @@ export interface SenderServices extends CommandRoutes {
   markVgroupInUse(vgId: number): Promise<void>;
 }
 
+/**
+ * How far a change must have got before its caller goes on:
+ * - `sent`: for a caller whose rows queue behind the change on the same path.
+ * - `applied`: the vgroup's leader has it. That is enough for a lookup, and can be learned from a
+ *   vgroup that serves reads but lacks the quorum for a write.
+ * - `confirmed`: a majority has synced it.
+ */
+export type DeliveryStage = 'sent' | 'applied' | 'confirmed';
+
 interface Waiter {
   readonly number: number;
-  /**
-   * Set if the caller's rows queue behind the change on the same path, so that the caller need not
-   * wait for the vnode to confirm the change.
-   */
-  readonly resolvesOnSend: boolean;
+  readonly stage: DeliveryStage;
   readonly settle: (failure: unknown) => void;
 }
 
@@ -65,6 +70,8 @@ interface DeliveryState {
    * renumbering.
    */
   confirmed: number;
+  /** The vnode's position while a message that follows it is under way, and otherwise -1. */
+  applied: number;
   /**
    * The number of the vnode's last change may differ from `confirmed`, so it is queried before
    * anything is sent.
@@ -153,7 +160,9 @@ export class ChangeSender {
     );
     return failuresOf([
       ...sent,
-      ...positions.map((position) => this.#deliver(position, resolvesOnSend)),
+      ...positions.map((position) =>
+        this.#deliver(position, resolvesOnSend ? 'sent' : 'confirmed'),
+      ),
     ]);
   }
 
@@ -161,11 +170,14 @@ export class ChangeSender {
    * Waits until these vgroups have all changes so far, and returns the errors of those that cannot
    * get them yet.
    */
-  async catchUp(vgroups: readonly VgroupState[]): Promise<readonly unknown[]> {
+  async catchUp(
+    vgroups: readonly VgroupState[],
+    stage: DeliveryStage = 'confirmed',
+  ): Promise<readonly unknown[]> {
     const positions = positionsOf(vgroups.filter((vgroup) => this.mayLackChanges(vgroup)));
     if (positions.length === 0) return [];
     await this.#services.sdb.settled();
-    return failuresOf(positions.map((position) => this.#deliver(position, false)));
+    return failuresOf(positions.map((position) => this.#deliver(position, stage)));
   }
 
   /**
@@ -186,7 +198,7 @@ export class ChangeSender {
     if (due.length === 0) return;
     const positions = positionsOf(due);
     await sdb.settled();
-    await Promise.all(positions.map((position) => this.#deliver(position, false)));
+    await Promise.all(positions.map((position) => this.#deliver(position, 'confirmed')));
   }
 
   /**
@@ -234,6 +246,7 @@ export class ChangeSender {
       delivery = {
         ...flags,
         confirmed: changes.trimmed,
+        applied: -1,
         history: Symbol(),
         target: 0,
         reported: 0,
@@ -250,15 +263,16 @@ export class ChangeSender {
    * Resolves with undefined once the vgroup has the changes up to `number`, or with the error if it
    * cannot get them yet.
    */
-  #deliver({ vgId, number }: QueuePosition, resolvesOnSend: boolean): Promise<unknown> {
+  #deliver({ vgId, number }: QueuePosition, stage: DeliveryStage): Promise<unknown> {
     const vgroup = this.#services.sdb.state.vgroups.find(vgId)?.vgroup;
     if (vgroup === undefined) return Promise.resolve();
     const delivery = this.#deliveryOf(vgroup);
     delivery.target = Math.max(delivery.target, number);
+    if (stage === 'applied' && number <= delivery.applied) return Promise.resolve();
     return new Promise((resolve) => {
       delivery.waiters.push({
         number,
-        resolvesOnSend: resolvesOnSend && vgroup.hasBegun,
+        stage: vgroup.hasBegun ? stage : 'confirmed',
         settle: resolve,
       });
       if (delivery.isRunning) return;
@@ -345,7 +359,14 @@ export class ChangeSender {
     // sent even if it is empty, because the response confirms that they are.
     if (after === delivery.confirmed && after >= delivery.target && vgroup.hasBegun) return;
     const payloads = nextMessage(vgroup, after, delivery.target);
-    await this.#send(vgId, delivery, { after, last: after + payloads.length }, payloads);
+    // Without a quorum, the message takes seconds to fail, so lookups do not wait for it.
+    if (vgroup.hasBegun) delivery.applied = after;
+    settle(delivery, ({ number, stage }) => stage === 'applied' && number <= after, undefined);
+    try {
+      await this.#send(vgId, delivery, { after, last: after + payloads.length }, payloads);
+    } finally {
+      delivery.applied = -1;
+    }
   }
 
   async #send(
@@ -360,7 +381,7 @@ export class ChangeSender {
       'change',
       joinChanges([head, ...payloads]),
     );
-    settle(delivery, ({ number, resolvesOnSend }) => resolvesOnSend && number <= last, undefined);
+    settle(delivery, ({ number, stage }) => stage === 'sent' && number <= last, undefined);
     await written;
     await this.#services.markVgroupInUse(vgId);
     delivery.confirmed = last;
