@@ -13,8 +13,10 @@ import { until, sql, isFull, skipUnless } from '@tdnode/testkit';
 import { afterAll, expect, test, type TestContext } from 'vitest';
 import {
   Load,
+  NO_RESPONSE,
   byRole,
   expectEqualLogs,
+  expectRefused,
   formCluster,
   rowsOrNone,
   untilInSync,
@@ -111,8 +113,7 @@ for (const [db, quorum] of [...(isFull ? [['d', 1] as const] : []), ['safe', 2] 
       await until(
         async () => (await rowsOrNone(follower, `select * from ${db}.killed`)).length > 0,
       );
-      const refused = await follower.sql(`insert into ${db}.begin values (now, 1)`);
-      expect(refused).toMatchObject({ status: 'error', code: NOT_SYNCED });
+      await expectRefused(follower, `insert into ${db}.begin values (now, 1)`, NOT_SYNCED);
     }
     leader.launch();
     await untilInSync(hosts, db);
@@ -142,7 +143,7 @@ test('both replicas serve without the arbitrator, but failover waits until it is
   for (const host of hosts) await untilArbitrator(host, 'offline');
   await load.untilProgress();
   await leader.stop('SIGKILL');
-  expect((await follower.sql('insert into d.begin values (now, 1)')).status).toBe('error');
+  await expectRefused(follower, 'insert into d.begin values (now, 1)');
   launchArbitrator();
   await load.untilProgress();
   leader.launch();
@@ -164,7 +165,13 @@ test('an out-of-sync replica is not elected, even with the arbitrator available'
   const { end } = await ended;
   await leader.stop('SIGKILL');
   follower.launch();
-  expect((await follower.sql('select count(*) from d.behind')).status).toBe('error');
+  // Until the process listens, the connection fails. No response may have rows.
+  await until(async () => {
+    const response = await follower.sql('select count(*) from d.behind');
+    if (response.status !== 'error')
+      throw new Error(`it has answered: ${JSON.stringify(response)}`);
+    return response.code !== NO_RESPONSE;
+  });
   leader.launch();
   await untilInSync(hosts, 'd');
   for (const host of hosts)

@@ -15,6 +15,8 @@ import type { LabHost } from './lab.ts';
 
 /** The number of rows to wait for before a fault, and again after it. */
 const WARM_ROWS = 100;
+/** The code with which the lab's client reports a timeout or a failed connection. */
+export const NO_RESPONSE = -1;
 const here = path.dirname(fileURLToPath(import.meta.url));
 const client = path.join(here, 'failover-client.mjs');
 
@@ -24,6 +26,18 @@ export type Rows = NonNullable<SqlResponse['data']>;
 /** Returns the rows of a statement, or none while the host or the cluster is unavailable. */
 export async function rowsOrNone(host: LabHost, text: string): Promise<Rows> {
   return (await host.sql(text)).data ?? [];
+}
+
+/**
+ * Checks that the server refuses a statement, with `code` if that is given. A timeout or a failed
+ * connection is no refusal.
+ */
+export async function expectRefused(host: LabHost, text: string, code?: number): Promise<void> {
+  const response = await host.sql(text);
+  const message = `${text}: ${JSON.stringify(response)}`;
+  expect(response.status, message).toBe('error');
+  expect(response.code, message).not.toBe(NO_RESPONSE);
+  if (code !== undefined) expect(response.code, message).toBe(code);
 }
 
 /** Starts the hosts and forms a cluster with an mnode on each. */

@@ -12,6 +12,7 @@ import {
   Load,
   byRole,
   expectEqualLogs,
+  expectRefused,
   formCluster,
   rowsOrNone,
   untilInSync,
@@ -147,7 +148,7 @@ test('replica 2 without an arbitrator: the leader serves without its follower, b
   const others = hosts.filter((host) => host !== leader);
   const load = await Load.start('two.s', others);
   await leader.stop('SIGKILL');
-  expect((await follower.sql('insert into two.begin values (now, 1)')).status).toBe('error');
+  await expectRefused(follower, 'insert into two.begin values (now, 1)');
   leader.launch();
   await load.untilProgress();
   await untilInSync(hosts, 'two', 2);

@@ -9,13 +9,19 @@
 import { hostname } from 'node:os';
 import { createInterface } from 'node:readline';
 
+/**
+ * It only ends hangs, so it exceeds all that the server may wait: 8 s for each leader that a
+ * statement needs, and 20 s for a write's quorum.
+ */
+const TIMEOUT_MS = 60_000;
+
 const [kind, word] = process.argv.slice(2);
 const url = `http://${hostname()}:6041/rest/sql`;
 const headers = { authorization: `Basic ${Buffer.from('root:taosdata').toString('base64')}` };
 
 async function send(text) {
   try {
-    const signal = AbortSignal.timeout(20_000);
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
     const answer = await fetch(url, { method: 'POST', body: text, headers, signal });
     return await answer.json();
   } catch (error) {

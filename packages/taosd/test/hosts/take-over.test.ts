@@ -5,7 +5,7 @@
 import path from 'node:path';
 import { until, sql, skipUnless, expectEqualReplicas } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
-import { formCluster, isServing, untilInSync } from './failover-load.ts';
+import { expectRefused, formCluster, isServing, untilInSync } from './failover-load.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 import { startTool, type ToolResult } from '../run-tool.ts';
 
@@ -33,7 +33,7 @@ test('the follower takes over on command, and the old leader is resynchronized w
   }
 
   await first.stop('SIGKILL');
-  expect((await second.sql('select * from d.t')).status).toBe('error');
+  await expectRefused(second, 'select * from d.t');
   await second.stop('SIGTERM');
   expect((await takeOver(second, second.name)).err).toContain('name the lost one');
   const { status, out } = await takeOver(second, first.name);
