@@ -275,6 +275,8 @@ export const Level = {
   zonedBuckets: 40,
   /** Stored statements may name the options of buckets, and give `locf` and `interpolate` theirs. */
   namedArguments: 40,
+  /** For `explain analyze`, a part reports the rows, times and spills of its operators. */
+  measuredParts: 40,
 } as const;
 
 /** The highest level that this build supports. */

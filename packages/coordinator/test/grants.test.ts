@@ -427,7 +427,7 @@ describe('a query', () => {
     );
     const [user, local] = [await userWith(`read on ${NORTH}`), new Login(dnode, 'root')];
     const chart = 'select sum(v) from m interval(1d)';
-    await until(async () => String(await user.run(`explain ${chart}`)).includes('daily'));
+    await until(async () => String(await user.run(`explain ${chart}`)).includes('rollup daily'));
     for (const [text, all, own] of [
       [chart, 3, 1],
       ['select count(*) from (select last_row(v) from m partition by tbname)', 2, 1],

@@ -105,7 +105,7 @@ test('the extremes of integers come back in rows, tags and the states of a rollu
   );
   const totals = 'select min(a), max(b), count(a), k from @.m partition by k';
   await server.advanceUntil(1000, async () => {
-    expect(String(await run(`explain ${totals.replace('@', 'd')}`))).toContain('daily');
+    expect(String(await run(`explain ${totals.replace('@', 'd')}`))).toContain('rollup daily');
   });
   await run('backup database d');
   clock.advance(1000);

@@ -1,6 +1,6 @@
 /** Runs plans with parts over an in-memory world, through the encoding that dnodes use. */
 import { decode, encode } from '@tdnode/codec';
-import { Account, vectorValue, type ScratchDisk, type TagValue } from '@tdnode/common';
+import { Account, systemClock, vectorValue, type ScratchDisk, type TagValue } from '@tdnode/common';
 import { BUILD_LEVEL, runnableFragment } from '@tdnode/contracts';
 import { parseStatement, type SelectStatement } from '@tdnode/sql';
 import {
@@ -77,7 +77,7 @@ export class PartsRunner {
       work.kind === 'part' ? work.source : work,
       scanOf(this.#world, vgId),
     );
-    const services = { account: new Account(), scratch: this.#scratch };
+    const services = { account: new Account(), scratch: this.#scratch, clock: systemClock };
     let checks = 0;
     const isDue = () => ++checks % 3 === 0;
     for (const step of work.kind === 'part' ? runPart(work, source, services) : source)

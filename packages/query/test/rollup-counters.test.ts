@@ -71,7 +71,7 @@ async function expectAsRaw(sql: string): Promise<void> {
     return { rows: rows.map((row) => row.map(round)), warning };
   };
   expect((await server.query(`explain ${sql.replace('$', 'd')}`)).rows.join(), sql).toContain(
-    'rollup',
+    ', rollup ',
   );
   expect(await rounded('d'), sql).toEqual(await rounded('o'));
 }
@@ -104,5 +104,5 @@ test('after most rows are removed', async () => {
 
 test('a tolerance needs the rows', async () => {
   const { rows } = await server.query('explain select increase(v, 3) from c');
-  expect(rows.join()).not.toContain('rollup');
+  expect(rows.join()).not.toContain(', rollup ');
 });

@@ -61,7 +61,7 @@ test.each([
   ['select * from (select /*+ skip_tsma() */ avg(v) from a)', 'UTC', '', undefined],
 ])('%s in %s uses [%s]', async (sql, zone, rollups, rows) => {
   const plan = await planOf(sql, zone);
-  expect((plan.match(/(?<=rollup )\w+/g) ?? []).join(' ')).toBe(rollups);
+  expect((plan.match(/(?<=, rollup )\w+/g) ?? []).join(' ')).toBe(rollups);
   if (rows !== undefined) expect(plan).toContain(` ${rows} rows decoded`);
 });
 
@@ -170,4 +170,24 @@ describe('after the raw rows have expired', () => {
     expect(warning).toContain('rows of d.');
     expect(warning).toContain(reason);
   });
+});
+
+test.each([
+  ['select min(v) from a', 'does not store min() of that argument: add it with alter tsma hourly'],
+  ['select avg(v + 1) from a', 'aggregate a plain column'],
+  ['select percentile(v, 5) from a', 'no rollup can store this function'],
+  ['select avg(v) from a interval(90m)', 'those of interval(1h) do in the time zone UTC'],
+  ['select avg(v) from m where v > 1', 'filter only by time range, tags and tbname'],
+  ['select v, avg(v) from m group by v', 'group only by tags, tbname and time'],
+  ['select v from a', 'it needs single rows'],
+  ['select /*+ skip_tsma() */ avg(v) from a', 'remove the hint'],
+])('the plan of %s says why it uses no rollup', async (sql, advice) => {
+  const lines = (await server.query(`explain ${sql}`, 'UTC')).rows.map(String);
+  const notes = lines.filter((line) => line.includes('Rollup hourly is not used for this query'));
+  expect(notes).toEqual([expect.stringContaining(advice)]);
+});
+
+test('a plan has no note on a rollup that it uses', async () => {
+  const plan = await planOf('select avg(v) from m interval(2h)', 'UTC');
+  expect(plan.match(/Rollup \w+ is not used/g)).toEqual(['Rollup daily is not used']);
 });

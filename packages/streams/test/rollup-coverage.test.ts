@@ -88,7 +88,9 @@ test('an added function keeps the history of the others', async () => {
   const recent = `select min(v), count(f), count(*) from m where ts >= ${ago(20)}`;
   expect(await history.whole(recent)).toEqual([10, 0, 20]);
   await history.run();
-  expect((await history.server.query(`explain analyze ${recent}`)).rows.join()).toContain('daily');
+  expect((await history.server.query(`explain analyze ${recent}`)).rows.join()).toContain(
+    'rollup daily',
+  );
 
   await history.expire(10);
   expect(await history.whole(recent)).toEqual([10, 0, 20]);

@@ -4,15 +4,16 @@
 export interface Step {
   readonly depth: number;
   readonly text: string;
-  /** Its read statistics, from `explain analyze`. */
+  /** What it has read and returned, from `explain analyze`. */
   readonly stats: string;
-  /** Elapsed time; undefined if it did not run. */
+  /** Its time; undefined if it did not run. */
   readonly ms: number | undefined;
 }
 
 const INDENT = 2;
+const STATISTICS = /^(?:read|returned) /u;
 
-/** Parses plan lines. An indented `read …` line belongs to the step above it. */
+/** Parses plan lines. An indented `read …` or `returned …` line belongs to the step above it. */
 export function stepsOf(lines: readonly string[]): Step[] {
   const steps: Step[] = [];
   for (const line of lines) {
@@ -21,9 +22,10 @@ export function stepsOf(lines: readonly string[]): Step[] {
     const ms = /(?<![\d.])([\d.]+) ms$/u.exec(text);
     const took = ms === null ? undefined : Number(ms[1]);
     const before = steps.at(-1);
-    if (before !== undefined && text.startsWith('read ') && depth > before.depth)
-      steps[steps.length - 1] = { ...before, stats: text, ms: took };
-    else steps.push({ depth, text, stats: '', ms: took });
+    if (before !== undefined && STATISTICS.test(text) && depth > before.depth) {
+      const stats = before.stats === '' ? text : `${before.stats}; ${text}`;
+      steps[steps.length - 1] = { ...before, stats, ms: took };
+    } else steps.push({ depth, text, stats: '', ms: took });
   }
   return steps;
 }

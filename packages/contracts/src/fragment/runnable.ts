@@ -1,9 +1,11 @@
 /** All that `vnode.query` can run. */
 import {
+  bool,
   count,
   f64,
   list,
   maybe,
+  since,
   struct,
   union,
   variant,
@@ -84,6 +86,8 @@ export const runnableFragment = union({
       precision,
       /** The share of the source's memory budget at which operators spill. */
       memoryShare: f64,
+      /** With a `counted` source: one more batch follows the counters, with a row for each operator. */
+      isMeasured: since(Level.measuredParts, bool),
     },
     { since: Level.planParts },
   ),

@@ -22,7 +22,7 @@ export class InputForwarder {
   }
 
   /** Handles a message from the merge thread about one of its inputs. */
-  receive(message: Exclude<FromMerge, { kind: 'answer' }>): void {
+  receive(message: Extract<FromMerge, { target: number }>): void {
     if (message.kind === 'open') {
       void this.#forward(message.target);
       return;

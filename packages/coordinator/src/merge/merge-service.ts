@@ -2,12 +2,20 @@ import { serialize } from 'node:v8';
 import {
   Account,
   encodeBatch,
+  systemClock,
+  type Clock,
   type ResourcePool,
   type ScratchFile,
   type StopSignal,
 } from '@tdnode/common';
 import { errorOf, failureOf } from '@tdnode/contracts';
-import { runPlan, targetsOfPlan, type PlanTarget, type QueryPlan } from '@tdnode/query';
+import {
+  runPlan,
+  targetsOfPlan,
+  type PlanObserver,
+  type PlanTarget,
+  type QueryPlan,
+} from '@tdnode/query';
 import { BatchQueue } from './batch-queue.ts';
 import { planOfRequest, type PlanRequest } from './planning.ts';
 import {
@@ -26,6 +34,8 @@ export interface MergeEnvironment {
   readonly newFile?: (account: Account) => ScratchFile;
   /** Ends a running plan, for a service that has no thread of its own to terminate. */
   readonly signal?: StopSignal;
+  /** Times the operators for `explain analyze`. Default: the real one. */
+  readonly clock?: Clock;
 }
 
 /** What the inputs of one plan share. */
@@ -57,7 +67,7 @@ export class MergeService {
     this.#account?.resume();
     switch (message.kind) {
       case 'run':
-        void this.#run(message.plan, this.#account!);
+        void this.#run(message.plan, this.#account!, message.isMeasured === true);
         return;
       case 'plan':
         void this.#plan(message.request, this.#account!);
@@ -87,12 +97,17 @@ export class MergeService {
     }
   }
 
-  async #run(plan: QueryPlan, account: Account): Promise<void> {
-    const { post, newFile } = this.#environment;
+  async #run(plan: QueryPlan, account: Account, isMeasured: boolean): Promise<void> {
+    const { post, newFile, clock = systemClock } = this.#environment;
+    const observer: PlanObserver = {
+      clock,
+      report: (_, measures) => post({ kind: 'measures', measures }, []),
+    };
     const host = {
       account,
       pause: account.pause,
       isDue: account.isDue,
+      observer: isMeasured ? observer : undefined,
       ...(newFile && { newFile: () => newFile(account) }),
     };
     const targets = targetsOfPlan(plan);

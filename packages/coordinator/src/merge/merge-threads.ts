@@ -14,7 +14,7 @@ import {
   type SpillFolder,
 } from '@tdnode/common';
 import { errorOf } from '@tdnode/contracts';
-import type { QueryPlan } from '@tdnode/query';
+import type { PlanObserver, QueryPlan } from '@tdnode/query';
 import { BatchQueue } from './batch-queue.ts';
 import { InputForwarder } from './input-forwarder.ts';
 import { startMergeThread, type MergePort } from './merge-port.ts';
@@ -41,8 +41,14 @@ interface Thread {
   idleTimer?: NodeJS.Timeout;
 }
 
+interface PlanJob {
+  readonly plan: QueryPlan;
+  readonly inputs: PlanInputs;
+  readonly observer: PlanObserver | undefined;
+}
+
 /** A select to plan, or a plan to run. */
-type Job = PlanRequest | { readonly plan: QueryPlan; readonly inputs: PlanInputs };
+type Job = PlanRequest | PlanJob;
 
 /**
  * A pool of threads for large plans and merges, one query per thread. The main thread stays responsive,
@@ -87,8 +93,14 @@ export class MergeThreads {
    * Runs a plan on a merge thread, replaying its inputs from the first batch. Aborting the account
    * terminates the thread at once.
    */
-  async *run(plan: QueryPlan, inputs: PlanInputs, account: Account): AsyncGenerator<Batch> {
-    for await (const bytes of this.#answers({ plan, inputs }, account)) yield decodeOwnBatch(bytes);
+  async *run(
+    plan: QueryPlan,
+    inputs: PlanInputs,
+    account: Account,
+    observer?: PlanObserver,
+  ): AsyncGenerator<Batch> {
+    for await (const bytes of this.#answers({ plan, inputs, observer }, account))
+      yield decodeOwnBatch(bytes);
   }
 
   /** Plans a select on a merge thread, and charges the account for the plan. */
@@ -134,6 +146,8 @@ export class MergeThreads {
     const forwarder = 'plan' in job ? new InputForwarder(port, job.plan, job.inputs) : undefined;
     let isDone = false;
     thread.receive = (message) => {
+      if (message.kind === 'measures')
+        return 'plan' in job ? job.observer?.report(job.plan.root, message.measures) : undefined;
       if (message.kind !== 'answer') return forwarder?.receive(message);
       output.push(message.batches);
       if (!message.isLast) return undefined;
@@ -148,7 +162,7 @@ export class MergeThreads {
       const { owner } = account;
       port.post(
         'plan' in job
-          ? { kind: 'run', plan: job.plan, owner }
+          ? { kind: 'run', plan: job.plan, owner, isMeasured: job.observer !== undefined }
           : { kind: 'plan', request: job, owner },
         [],
       );

@@ -6,7 +6,7 @@
  */
 import type { Owner } from '@tdnode/common';
 import type { failureOf } from '@tdnode/contracts';
-import type { QueryPlan } from '@tdnode/query';
+import type { QueryPlan, TreeMeasures } from '@tdnode/query';
 import type { PlanRequest } from './planning.ts';
 
 /** An error in a form that can be sent between threads. */
@@ -14,7 +14,12 @@ export type Failure = ReturnType<typeof failureOf>;
 
 /** Main thread → merge thread. */
 export type ToMerge =
-  | { readonly kind: 'run'; readonly plan: QueryPlan; readonly owner: Owner }
+  | {
+      readonly kind: 'run';
+      readonly plan: QueryPlan;
+      readonly owner: Owner;
+      readonly isMeasured?: boolean;
+    }
   /** Answered with one batch, which is the serialized plan. */
   | { readonly kind: 'plan'; readonly request: PlanRequest; readonly owner: Owner }
   /** Batches from a target's fragment. */
@@ -36,6 +41,8 @@ export type FromMerge =
   | { readonly kind: 'taken'; readonly target: number; readonly count: number }
   /** No more of the target's batches are needed. */
   | { readonly kind: 'closed'; readonly target: number }
+  /** Precedes the last answer of a plan that `isMeasured`. */
+  | { readonly kind: 'measures'; readonly measures: TreeMeasures }
   | {
       readonly kind: 'answer';
       readonly batches: readonly Uint8Array[];

@@ -60,5 +60,5 @@ async function* mergeLocallyFirst(
   } catch (error) {
     if (!(error instanceof TooLargeHere)) throw error;
   }
-  yield* merges.run(plan, inputs, host.account);
+  yield* merges.run(plan, inputs, host.account, host.observer);
 }

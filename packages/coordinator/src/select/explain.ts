@@ -1,13 +1,9 @@
-/**
- * `explain [analyze] select …`: returns the plan as rows of text. With `analyze`, the query runs,
- * its rows are discarded, and each fragment reports what it read.
- */
-import type { Account, Batch, Clock } from '@tdnode/common';
-import type { ResultColumn, VnodeService } from '@tdnode/contracts';
-import { decodeCounts, explainPlan, type PlanTarget, type QueryPlan } from '@tdnode/query';
-import type { MergeThreads } from '../merge/merge-threads.ts';
-import { runMerge } from '../merge/run-merge.ts';
-import { QueryFragments } from './query-fragments.ts';
+/** `explain [analyze] select …`: returns the plan as rows of text. */
+import type { Account, Batch } from '@tdnode/common';
+import type { ResultColumn } from '@tdnode/contracts';
+import { explainPlan, type QueryPlan } from '@tdnode/query';
+import { analyzedLines, type AnalyzeServices } from './analyze.ts';
+import type { PlanningTime } from './planning-time.ts';
 
 /** The maximum length of a line, in bytes. */
 const LINE_BYTES = 512;
@@ -26,60 +22,11 @@ export async function* explain(plan: QueryPlan): AsyncGenerator<Batch> {
 /** Runs the plan and returns it with its execution statistics. */
 export async function* explainAnalyze(
   plan: QueryPlan,
-  parts: {
-    readonly vnodes: Pick<VnodeService, 'query'>;
-    readonly clock: Clock;
-    readonly merges?: MergeThreads;
-  },
+  planning: PlanningTime,
+  services: AnalyzeServices,
   account: Account,
 ): AsyncGenerator<Batch> {
-  const { vnodes, clock, merges } = parts;
-  const measured = new Map<PlanTarget, string>();
-  const fragments = new QueryFragments(vnodes, account);
-  const open = (target: PlanTarget): AsyncIterable<Uint8Array> => {
-    const source = { kind: 'counted', fragment: target.fragment } as const;
-    const stream = fragments.stream(target, target.part ? { ...target.part, source } : source);
-    return withoutCounts(stream, clock, (text) => measured.set(target, text));
-  };
-  const host = { open, account, pause: account.pause, isDue: account.isDue };
-  const startedAt = clock.monotonic();
-  let rows = 0;
-  try {
-    for await (const batch of runMerge(plan, host, merges)) rows += batch.rows;
-  } finally {
-    fragments.end();
-  }
-  const elapsed = (clock.monotonic() - startedAt).toFixed(2);
-  const lines = explainPlan(plan, (target) => measured.get(target) ?? 'ended early');
-  yield linesBatch([...lines, `${rows} rows in ${elapsed} ms`]);
-}
-
-/**
- * Yields a fragment's batches except the last, which holds its counters. Those are passed to
- * `report` as text.
- */
-async function* withoutCounts(
-  stream: AsyncIterable<Uint8Array>,
-  clock: Clock,
-  report: (text: string) => void,
-): AsyncGenerator<Uint8Array> {
-  const startedAt = clock.monotonic();
-  let previous: Uint8Array | undefined;
-  let bytes = 0;
-  for await (const batch of stream) {
-    if (previous !== undefined) {
-      bytes += previous.length;
-      yield previous;
-    }
-    previous = batch;
-  }
-  if (previous === undefined) return;
-  const { tables, newestRows, blocks, pruned, rows } = decodeCounts(previous);
-  const elapsed = (clock.monotonic() - startedAt).toFixed(2);
-  report(
-    `read ${tables} tables, ${newestRows} newest rows; ${blocks} blocks, ${pruned} of them pruned; ` +
-      `${rows} rows decoded; ${bytes} bytes sent; ${elapsed} ms`,
-  );
+  yield linesBatch(await analyzedLines(plan, planning, services, account));
 }
 
 function linesBatch(lines: readonly string[]): Batch {

@@ -2,9 +2,11 @@
 import type { Account } from '@tdnode/common';
 import type { DbMeta, RollupMeta } from '@tdnode/contracts';
 import {
+  noteUnusedRollups,
   useRollups,
   type PlanEnvironment,
   type QueryPlan,
+  type RollupEnvironment,
   type TableHistoryRead,
 } from '@tdnode/query';
 import { skipsRollups, type SelectStatement } from '@tdnode/sql';
@@ -29,12 +31,31 @@ export function planRollups(
   usable: readonly number[] | undefined,
 ): ReturnType<typeof useRollups> {
   if (!hasRollups(environment) || skipsRollups(select)) return { plan, reads: [] };
+  return useRollups(plan, rollupEnvironmentOf(environment, usable));
+}
+
+/** The plan of `planRollups`, with notes on the rollups that it does not use. */
+export function explainedRollups(
+  plan: QueryPlan,
+  select: SelectStatement,
+  environment: Environment,
+  usable: readonly number[] | undefined,
+): QueryPlan {
+  const isSkipped = skipsRollups(select);
+  const noted = noteUnusedRollups(plan, rollupEnvironmentOf(environment, usable), { isSkipped });
+  return planRollups(noted, select, environment, usable).plan;
+}
+
+function rollupEnvironmentOf(
+  environment: Environment,
+  usable: readonly number[] | undefined,
+): RollupEnvironment {
   const { databases } = environment;
   const rollups = (db: string): RollupMeta[] => {
     const all = databases.find(({ name }) => name === db)?.rollups ?? [];
     return all.filter(({ uid }) => usable?.includes(uid) ?? true);
   };
-  return useRollups(plan, { ...environment, rollups });
+  return { ...environment, rollups };
 }
 
 /** Like `missingRowsWarning`, for the reads of a select. */

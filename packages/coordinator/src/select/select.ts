@@ -49,8 +49,9 @@ import {
 import { runMerge } from '../merge/run-merge.ts';
 import { placedVnodes, type PlacedVnodes } from '../catalog/placed-vnodes.ts';
 import { readForPlanner } from './planner-rows.ts';
+import { PlanningTime } from './planning-time.ts';
 import { QueryFragments } from './query-fragments.ts';
-import { hasRollups, planRollups, historyWarning } from './select-rollups.ts';
+import { explainedRollups, hasRollups, planRollups, historyWarning } from './select-rollups.ts';
 import { peekMetadata, readMetadata, type SelectMetadata } from './select-metadata.ts';
 import type { RightsCheck, SqlResult } from '../sql-service.ts';
 import { isSystemDatabase, readListing } from '../system/system-databases.ts';
@@ -171,6 +172,8 @@ interface SelectRun extends ResolvedSelect {
   warning?: string | undefined;
   /** The same for calls that have merged several tables into one series. */
   seriesWarning?: string | undefined;
+  /** Set for `explain`. */
+  readonly planning?: PlanningTime;
 }
 
 function startQuery(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
@@ -245,9 +248,14 @@ async function startPlan(plan: QueryPlan, run: SelectRun): Promise<SelectResult>
 
 function partsContextOf(select: SelectRun, hints: PartHints | undefined): PartsContext {
   const { planEnvironment, environment, account } = select;
-  const run: RunForPlanner = async (plan) =>
-    readForPlanner(await startAsGiven(plan, select), plan, account);
+  const run = timedIn(select.planning, async (plan) =>
+    readForPlanner(await startAsGiven(plan, select), plan, account),
+  );
   return { environment: planEnvironment, run, hints, nowMs: environment.clock.monotonic() };
+}
+
+function timedIn(planning: PlanningTime | undefined, run: RunForPlanner): RunForPlanner {
+  return planning === undefined ? run : (plan) => planning.timed(() => run(plan));
 }
 
 async function startAsGiven(
@@ -304,21 +312,22 @@ export async function executeExplain(
   environment: SelectEnvironment,
   account: Account,
 ): Promise<SelectResult> {
+  const planning = new PlanningTime(environment.clock);
   const { statement, planEnvironment } = await resolveSelect(select, session, environment, account);
   // Its counters would tell of the rows that the view leaves out.
   if (analyze && tablesOf(statement).some(({ readers }) => readers !== undefined))
     throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
       detail: "explain analyze needs the right to read a view's tables, not only the view",
     });
-  const run = { statement, session, planEnvironment, environment, account };
+  const run = { statement, session, planEnvironment, environment, account, planning };
   const raw = await withChosenVgroups(await makePlan(run), run, { isShown: true });
-  const whole = planRollups(raw, statement, planEnvironment, environment.usableRollups).plan;
+  const whole = explainedRollups(raw, statement, planEnvironment, environment.usableRollups);
   const parts = mayHaveParts(whole, planEnvironment)
     ? await settleParts(whole, partsContextOf(run, undefined))
     : undefined;
   const plan = parts?.plan ?? whole;
   const batches = analyze
-    ? explainAnalyze(plan, { ...environment, vnodes: planEnvironment.vnodes }, account)
+    ? explainAnalyze(plan, planning, { ...environment, vnodes: planEnvironment.vnodes }, account)
     : explain(plan);
   const { checkRights } = planEnvironment;
   return {
@@ -356,11 +365,11 @@ async function makePlan(selectRun: SelectRun): Promise<QueryPlan> {
   const { plans, merges } = environment;
   const maxUnits = merges && thresholds.MAX_LOCAL_PLANNING_UNITS.value;
   const required: PlanRequest['required'] = [];
-  const run: RunForPlanner = async (part) => {
+  const run = timedIn(selectRun.planning, async (part) => {
     const rows = await readForPlanner((await startQuery(part, selectRun)).batches, part, account);
     if (part.isRequired) required.push(rows);
     return rows;
-  };
+  });
   let plan: QueryPlan;
   try {
     if (statement.branches.some(({ items }) => items.length >= WIDE_ITEMS))

@@ -16,6 +16,7 @@ import { mergeJoin } from './join/merge-join.ts';
 import { valueBatches } from '../physical/value-batches.ts';
 import { mergeResults } from './merge/merge-results.ts';
 import { UNITS_PER_ROW, type PlanHost, type RunningHost } from './host/plan-host.ts';
+import { Profiler } from './host/profiler.ts';
 import { QueryMemory } from './host/query-memory.ts';
 import { rowStepOf } from './rows/row-steps.ts';
 import type { RowStep } from './rows/row-steps.ts';
@@ -51,16 +52,33 @@ export async function* runPlan(plan: QueryPlan, host: PlanHost): AsyncGenerator<
     await host.pause(iterationsAfter);
     if (hasEnded) throw PLAN_ENDED;
   };
+  const { observer } = host;
+  const profiler = observer && new Profiler(plan.root, observer.clock);
   try {
-    yield* rowsOf(plan.root, plan.precision, { memory, ...host, open, pause });
+    yield* rowsOf(plan.root, plan.precision, { memory, profiler, ...host, open, pause });
   } finally {
     hasEnded = true;
     memory.release();
+    observer?.report(plan.root, profiler!.result());
   }
 }
 
-function rowsOf(node: PhysicalNode, precision: Precision, host: RunningHost): Rows {
-  const read = (input: PhysicalNode): AsyncGenerator<Batch> => paced(input, precision, host);
+/** The rows of a node, which may include empty batches. */
+export function rowsOf(node: PhysicalNode, precision: Precision, host: RunningHost): Rows {
+  const { profiler } = host;
+  if (profiler === undefined) return operatorRows(node, precision, host, host);
+  return profiler.measured(node, operatorRows(node, precision, profiler.hostOf(node, host), host));
+}
+
+/** `host` serves this operator, and `planHost` its inputs. They differ only if the plan is measured. */
+function operatorRows(
+  node: PhysicalNode,
+  precision: Precision,
+  host: RunningHost,
+  planHost: RunningHost,
+): Rows {
+  const read = (input: PhysicalNode): AsyncGenerator<Batch> =>
+    paced(rowsOf(input, precision, planHost), host);
   const inTicks = (rows: Rows): Rows => (precision === 'ns' ? ticksOfRows(rows, node) : rows);
   switch (node.kind) {
     case 'gather': {
@@ -75,13 +93,13 @@ function rowsOf(node: PhysicalNode, precision: Precision, host: RunningHost): Ro
       return inTicks(mergeResults(node, [states], host));
     }
     case 'partInput':
-      return node.sent === undefined ? inTicks(host.source!()) : listed(node.sent);
+      return node.sent === undefined ? inTicks(host.source!(host)) : listed(node.sent);
     case 'values':
       return listed(valueBatches(node));
     case 'limit':
       return stepped(
         rowStepOf(node, host.memory),
-        node.keys.length === 0 ? rowsOf(node.input, precision, host) : read(node.input),
+        node.keys.length === 0 ? rowsOf(node.input, precision, planHost) : read(node.input),
         host,
       );
     case 'filter':
@@ -119,12 +137,8 @@ function rowsOf(node: PhysicalNode, precision: Precision, host: RunningHost): Ro
 /**
  * The rows of an input, with regular pauses in which other work runs and a cancelled query ends.
  */
-export async function* paced(
-  node: PhysicalNode,
-  precision: Precision,
-  host: RunningHost,
-): AsyncGenerator<Batch> {
-  for await (const batch of rowsOf(node, precision, host)) {
+export async function* paced(rows: Rows, host: RunningHost): AsyncGenerator<Batch> {
+  for await (const batch of rows) {
     if (batch.rows === 0) continue;
     yield batch;
     if (host.isDue()) await host.pause();

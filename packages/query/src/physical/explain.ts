@@ -3,6 +3,7 @@ import type { AggregateFragment, Program } from '@tdnode/contracts';
 import type { Frame, RowLimit } from '../types/metadata.ts';
 import type { TimeMatch } from '../types/time-match.ts';
 import { FragmentText, directionText } from './fragment-text.ts';
+import { operatorsOf, sumOfMeasures, type Measures, type TreeMeasures } from './measures.ts';
 import {
   inputsOf,
   treeOf,
@@ -17,41 +18,99 @@ import {
 } from './nodes.ts';
 import { programText } from './program-text.ts';
 
-/** A target's measurements as text, or undefined if there are none. */
-export type Measured = (target: PlanTarget) => string | undefined;
-
-/** The lines of a plan. */
-export function explainPlan({ root }: QueryPlan, measured: Measured = () => undefined): string[] {
-  return linesOf(root, measured, []);
+/** What `explain analyze` has found out by running a plan. */
+export interface Analysis {
+  /** The measures of the coordinator's operators. One that has not run may be missing. */
+  readonly operators: ReadonlyMap<PhysicalNode, Measures>;
+  /** A target is missing if its fragment has not run to its end. */
+  readonly targets: ReadonlyMap<PlanTarget, TargetAnalysis>;
 }
 
-/** `source` are the lines of the source of the part that the node belongs to. */
-function linesOf(node: PhysicalNode, measured: Measured, source: readonly string[]): string[] {
-  if (node.kind === 'partInput' && node.sent === undefined) return [...source];
+/** What one fragment has reported. */
+export interface TargetAnalysis {
+  /** What it has read, as text. */
+  readonly counts: string;
+  /** Of its part, if it has one and the cluster's feature level allows them. */
+  readonly measures: TreeMeasures | undefined;
+}
+
+/** What the lines of a tree of operators are made from. */
+interface Context {
+  readonly analysis: Analysis | undefined;
+  /** The measures of this tree's operators. */
+  readonly measures: Analysis['operators'] | undefined;
+  /** In a part, the lines of its source. */
+  readonly source: readonly string[];
+}
+
+/** The lines of a plan. With an analysis, each operator has its measures on the line below it. */
+export function explainPlan({ root }: QueryPlan, analysis?: Analysis): string[] {
+  return linesOf(root, { analysis, measures: analysis?.operators, source: [] });
+}
+
+function linesOf(node: PhysicalNode, context: Context): string[] {
+  if (isSource(node)) return [...context.source];
   const below =
     node.kind === 'gather'
-      ? vnodeLines(node, measured)
-      : inputsOf(node).flatMap((input) => linesOf(input, measured, source));
-  return headed(operatorText(node), below);
+      ? [...vnodeLines(node, context.analysis), ...(node.notes ?? [])]
+      : inputsOf(node).flatMap((input) => linesOf(input, context));
+  const measured = measureLines(context.measures?.get(node), { waits: node.kind === 'gather' });
+  return headed(operatorText(node), [...measured, ...below]);
+}
+
+function isSource(node: PhysicalNode): boolean {
+  return node.kind === 'partInput' && node.sent === undefined;
 }
 
 function headed(head: string, lines: readonly string[]): string[] {
   return [head, ...lines.map((line) => `  ${line}`)];
 }
 
-/** What the vnodes run. The operators of a part are the same in all of them, and are shown once. */
-function vnodeLines({ targets, table }: Gather, measured: Measured): string[] {
-  const fragments = targets.flatMap((target) => {
-    const text = FragmentText.ofTable(target.fragment, table).toString();
-    const counts = measured(target);
-    return headed(`vgroup ${target.vgId}: ${text}`, counts === undefined ? [] : [counts]);
-  });
+/** One line, or none without measures. Like a fragment's, it ends with the time. */
+function measureLines(measures: Measures | undefined, { waits } = { waits: false }): string[] {
+  if (measures === undefined) return [];
+  const { rows, spilledBytes, waitMs, ownMs } = measures;
+  const parts = [`returned ${rows} rows`];
+  if (spilledBytes > 0) parts.push(`${spilledBytes} bytes spilled`);
+  if (waits) parts.push(`waited ${waitMs.toFixed(2)} ms for vgroups`);
+  parts.push(`${ownMs.toFixed(2)} ms`);
+  return [parts.join('; ')];
+}
+
+/**
+ * What the vnodes run. The operators of a part are the same in all of them, and are shown once, with
+ * the sums of their measures.
+ */
+function vnodeLines({ targets, table }: Gather, analysis: Analysis | undefined): string[] {
   const part = targets[0]?.part;
-  if (part === undefined) return fragments;
-  const root = treeOf(part);
-  const lines = linesOf(root, measured, fragments);
+  const root = part && treeOf(part);
+  const operators = root === undefined ? [] : operatorsOf(root);
+  const source = targets.flatMap((target) => {
+    const text = FragmentText.ofTable(target.fragment, table).toString();
+    const lines =
+      analysis === undefined ? [] : targetLines(analysis.targets.get(target), operators);
+    return headed(`vgroup ${target.vgId}: ${text}`, lines);
+  });
+  if (part === undefined || root === undefined) return source;
+  const runs = targets.flatMap((target) => analysis?.targets.get(target)?.measures ?? []);
+  const sumOf = (pick: (run: TreeMeasures) => Measures): Measures => sumOfMeasures(runs.map(pick));
+  const sums = new Map(operators.map((node, at) => [node, sumOf((run) => run.operators[at]!)]));
+  const isMeasured = runs.length > 0;
+  const lines = linesOf(root, { analysis, measures: isMeasured ? sums : undefined, source });
   if (part.partial === undefined) return lines;
-  return headed(`Partial aggregate ${aggregateText(part.partial.fragment, root)}`, lines);
+  const measured = measureLines(isMeasured ? sumOf((run) => run.reader) : undefined);
+  const head = `Partial aggregate ${aggregateText(part.partial.fragment, root)}`;
+  return headed(head, [...measured, ...lines]);
+}
+
+/** What a fragment has read and, in a part with these `operators`, what it has given them. */
+function targetLines(
+  target: TargetAnalysis | undefined,
+  operators: readonly PhysicalNode[],
+): string[] {
+  if (target === undefined) return ['ended early'];
+  const source = target.measures?.operators[operators.findIndex(isSource)];
+  return [target.counts, ...measureLines(source)];
 }
 
 function aggregateText(fragment: AggregateFragment, input: PhysicalNode): string {

@@ -91,6 +91,8 @@ export interface Gather extends Operator {
   readonly targets: readonly PlanTarget[];
   /** The number of vgroups before a condition on tags ruled some out. */
   readonly chosenFrom?: number;
+  /** Sentences that `explain` prints below it, such as why a rollup is not used. */
+  readonly notes?: readonly string[];
   /** The part of the fragment's filter that is not from the where clause; the plan cache keeps it. */
   readonly addedFilter?: Condition | undefined;
   /**

@@ -20,6 +20,7 @@ import { findFunction } from '../functions/table.ts';
 import { isIntervalWindow } from '../operators/window.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import { bucketsOfKeys } from './computed-keys.ts';
+import { MISFITS, notStored, type Misfit } from './misfits.ts';
 
 type StateColumns = RollupRead['states'][number];
 
@@ -39,32 +40,31 @@ export function statesFor(
   table: PlanTable,
   rollup: RollupMeta,
   featureLevel: number,
-): RollupRead['states'] | string {
-  if (fragment.kind !== 'aggregate') return 'it needs single rows';
+): RollupRead['states'] | Misfit {
+  if (fragment.kind !== 'aggregate') return MISFITS.singleRows;
   const obstacle = obstacleIn(fragment, featureLevel);
   if (obstacle !== undefined) return obstacle;
   const states: StateColumns[] = [];
   for (const call of fragment.functions) {
-    const columns = statesOfCall(call, columnOf(call, fragment, table), rollup, featureLevel);
-    if (columns === undefined) return `the rollup does not store ${call.name}() of that argument`;
+    const colId = columnOf(call, fragment, table);
+    const columns = statesOfCall(call, colId, rollup, featureLevel);
+    if (columns === undefined) return notStored(call.name, colId !== undefined, rollup);
     states.push(columns);
   }
   return states;
 }
 
-function obstacleIn(fragment: AggregateFragment, featureLevel: number): string | undefined {
+function obstacleIn(fragment: AggregateFragment, featureLevel: number): Misfit | undefined {
   const { filter, groupBy, window, companions, functions, interp } = fragment;
-  if (filter !== undefined && needsRows(filter, functions))
-    return 'it has a condition on single rows';
+  if (filter !== undefined && needsRows(filter, functions)) return MISFITS.rowCondition;
   const computesKeys = featureLevel >= Level.rollupKeys && bucketsOfKeys(fragment) !== undefined;
-  if (groupBy.some(({ kind }) => kind === 'column') && !computesKeys)
-    return 'it groups by the values of rows';
-  if (window !== undefined && !isIntervalWindow(window)) return 'its windows depend on the rows';
+  if (groupBy.some(({ kind }) => kind === 'column') && !computesKeys) return MISFITS.rowKeys;
+  if (window !== undefined && !isIntervalWindow(window)) return MISFITS.rowWindows;
   if (interp !== undefined || functions.some(({ carries }) => carries))
-    return 'it needs consecutive rows';
+    return MISFITS.consecutiveRows;
   const needsRow =
     companions.some(({ kind }) => kind === 'column') || functions.some(tracksRowByValue);
-  return needsRow ? 'it selects other values of the row that a function takes' : undefined;
+  return needsRow ? MISFITS.companions : undefined;
 }
 
 /** A rollup stores the time of `first`, but not that of `min`. */

@@ -16,6 +16,7 @@ import { alignedFrom } from './alignment.ts';
 import { inFinerTimes } from './finer-rollup.ts';
 import { statesFor, windowOfRollup } from './fit.ts';
 import type { HistoryRead, RollupReach } from './history-gaps.ts';
+import { addedLater, notAligned, type Misfit } from './misfits.ts';
 
 /** A plan's read of a table that has rollups. */
 export interface TableHistoryRead extends HistoryRead {
@@ -32,7 +33,8 @@ export interface RollupEnvironment extends Pick<
 }
 
 /** What one rollup can do for one fragment. */
-interface Candidate extends RollupReach, Pick<RollupRead, 'window'> {
+export interface Candidate extends RollupReach, Pick<RollupRead, 'window'> {
+  readonly limit: (Misfit & { readonly before: number }) | undefined;
   /** Undefined if it can do nothing. */
   readonly states: RollupRead['states'] | undefined;
   /** Whether older windows of the fragment's range lack a function that was added later. */
@@ -40,8 +42,6 @@ interface Candidate extends RollupReach, Pick<RollupRead, 'window'> {
 }
 
 type ScanFragment = Extract<Fragment, { scan: unknown }>;
-
-const NOT_ALIGNED = "its windows do not consist of the rollup's";
 
 /** Returns the plan with its rollups, and the reads whose history may be incomplete. */
 export function useRollups(
@@ -64,7 +64,7 @@ export function useRollups(
 }
 
 /** The table's rollups, the coarsest first. */
-function candidatesFor(
+export function candidatesFor(
   fragment: ScanFragment,
   table: PlanTable,
   environment: RollupEnvironment,
@@ -94,15 +94,15 @@ function candidateOf(
   const nowMs = timeArithmetic(precision).toMs(now);
   const aligned = alignedFrom(fragment, window, { nowMs, days: rollup.keepDays });
   const fitting =
-    aligned > now ? NOT_ALIGNED : oldestStatesFor(fragment, table, rollup, featureLevel);
-  if (typeof fitting === 'string') {
-    const limit = { before: Infinity, reason: fitting };
+    aligned > now ? notAligned(rollup) : oldestStatesFor(fragment, table, rollup, featureLevel);
+  if ('reason' in fitting) {
+    const limit = { before: Infinity, ...fitting };
     return { rollup, window, states: undefined, isPartial: false, limit };
   }
   const states = withChecks(fitting, fragment, rollup);
   const added = limitOfAdded(states, fragment);
   const isPartial = added !== undefined && added.before > fragment.scan.from;
-  const unaligned = aligned === MIN_TIME ? undefined : { before: aligned, reason: NOT_ALIGNED };
+  const unaligned = aligned === MIN_TIME ? undefined : { before: aligned, ...notAligned(rollup) };
   const limit = added !== undefined && added.before > aligned ? added : unaligned;
   return { rollup, window, states, isPartial, limit };
 }
@@ -118,7 +118,7 @@ function oldestStatesFor(
     ({ from }) => from === undefined || from <= fragment.scan.from,
   );
   const whole = statesFor(fragment, table, { ...rollup, states }, featureLevel);
-  if (typeof whole !== 'string' || states.length === rollup.states.length) return whole;
+  if (!('reason' in whole) || states.length === rollup.states.length) return whole;
   return statesFor(fragment, table, rollup, featureLevel);
 }
 
@@ -155,7 +155,7 @@ function limitOfAdded(states: RollupRead['states'], fragment: ScanFragment): Can
   const before = Math.max(...starts);
   if (before === -Infinity || fragment.kind !== 'aggregate') return undefined;
   const { name } = fragment.functions[starts.indexOf(before)]!;
-  return { before, reason: `${name}() of that argument was added after some of them were removed` };
+  return { before, ...addedLater(name) };
 }
 
 function withRollups(target: PlanTarget, candidates: readonly Candidate[]): PlanTarget {

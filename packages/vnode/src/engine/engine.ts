@@ -620,6 +620,7 @@ export class Engine {
             runFragment: (fragment, scan) => runFragment(fragment, scan, account),
             account,
             scratch,
+            clock: vnode.clock,
           });
         // The feed and digests read only committed versions.
         const gate: StreamHead['gate'] =

@@ -1,6 +1,8 @@
 /** The interface between a running plan and its thread. */
-import type { Account, Batch, ScratchFile } from '@tdnode/common';
-import type { PlanTarget } from '../../physical/nodes.ts';
+import type { Account, Batch, Clock, ScratchFile } from '@tdnode/common';
+import type { TreeMeasures } from '../../physical/measures.ts';
+import type { PhysicalNode, PlanTarget } from '../../physical/nodes.ts';
+import type { Profiler } from './profiler.ts';
 import type { QueryMemory } from './query-memory.ts';
 
 /** For `PlanHost.expect`, this much counted work is like one row. */
@@ -10,7 +12,16 @@ export const UNITS_PER_ROW = 64;
 export interface RunningHost extends PlanHost {
   readonly memory: QueryMemory;
   /** For a part: the rows of its source. */
-  readonly source?: () => AsyncIterable<Batch>;
+  readonly source?: (host: RunningHost) => AsyncIterable<Batch>;
+  /** Set if the operators are measured. */
+  readonly profiler?: Profiler | undefined;
+}
+
+/** Asks for the measures of a plan's operators. */
+export interface PlanObserver {
+  readonly clock: Pick<Clock, 'monotonic'>;
+  /** Called when a run of the operators from `root` down has ended, also by an error. */
+  readonly report: (root: PhysicalNode, measures: TreeMeasures) => void;
 }
 
 /** The services that `runPlan` needs. */
@@ -33,4 +44,6 @@ export interface PlanHost {
    * plan on another thread.
    */
   readonly expect?: (rows: number) => void;
+  /** For `explain analyze`. Without it, nothing is measured. */
+  readonly observer?: PlanObserver | undefined;
 }

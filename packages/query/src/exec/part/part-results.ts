@@ -1,36 +1,57 @@
 /** Connects the operators of a part to its source, and encodes what they produce. */
-import { MAX_BATCH_ROWS, assert, batchBytes, encodeBatch, type Batch } from '@tdnode/common';
+import {
+  MAX_BATCH_ROWS,
+  assert,
+  batchBytes,
+  decodeBatch,
+  encodeBatch,
+  type Batch,
+} from '@tdnode/common';
 import type { PlanPart } from '@tdnode/contracts';
 import { concatBatches } from '../../operators/vectors.ts';
-import { treeOf } from '../../physical/nodes.ts';
+import type { Measures } from '../../physical/measures.ts';
+import type { PhysicalNode } from '../../physical/nodes.ts';
 import type { PlanColumn } from '../../types/metadata.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 import { mergeResults } from '../merge/merge-results.ts';
-import { paced } from '../run-plan.ts';
+import { paced, rowsOf } from '../run-plan.ts';
 import { localPartials } from '../merge/local-aggregate.ts';
 import { FirstRows } from './first-rows.ts';
 import { MIN_SENT_BYTES } from '../../tuning/thresholds.ts';
 
-/** The batches that a part sends. */
+/** The batches that a part sends. `root` is the tree of its operators. */
 export function partResults(
   part: PlanPart,
+  root: PhysicalNode,
   source: AsyncIterable<Uint8Array>,
   services: Omit<RunningHost, 'open' | 'source'>,
 ): AsyncIterable<Uint8Array> {
   const { partial, precision } = part;
-  const host: RunningHost = {
+  const planHost: RunningHost = {
     ...services,
     open: () => assert(false, 'a part gathers no fragments') as never,
-    source: () => mergeResults(part, [source], services),
+    source: (own) => mergeResults(part, [source], own),
   };
-  const root = treeOf(part);
-  const rows = paced(root, precision, host);
+  const { profiler } = services;
+  const host = profiler?.hostOf(undefined, planHost) ?? planHost;
+  const rows = paced(rowsOf(root, precision, planHost), host);
   if (partial === undefined) return combined(rows, root.columns);
   const aggregate = { input: root, partitioning: undefined, series: [], ...partial };
   const firstRows = partial.firstOf && new FirstRows(partial, root.columns, host);
   const input = firstRows?.watch(rows, precision) ?? rows;
   const states = localPartials(aggregate, input, { precision, ordersGroups: false }, host);
-  return firstRows?.inOrder(states) ?? states;
+  const sent = firstRows?.inOrder(states) ?? states;
+  return profiler === undefined ? sent : counted(sent, profiler.measuresOf(undefined));
+}
+
+async function* counted(
+  batches: AsyncIterable<Uint8Array>,
+  measures: Measures,
+): AsyncGenerator<Uint8Array> {
+  for await (const bytes of batches) {
+    measures.rows += decodeBatch(bytes).rows;
+    yield bytes;
+  }
 }
 
 /** The cuts depend only on the rows, so that another replica can continue the stream. */

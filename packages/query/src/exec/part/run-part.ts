@@ -3,10 +3,12 @@
  * asynchronous generators, so the two take turns: the source fills a queue, and the operators then
  * run until they pause or have emptied it. They never touch the vnode's storage.
  */
-import type { Account, ScratchDisk } from '@tdnode/common';
+import type { Account, Clock, ScratchDisk } from '@tdnode/common';
 import type { PlanPart } from '@tdnode/contracts';
+import { treeOf } from '../../physical/nodes.ts';
 import { QueryMemory } from '../host/query-memory.ts';
 import { PLAN_ENDED } from '../run-plan.ts';
+import { PartProfile } from './part-profile.ts';
 import { partResults } from './part-results.ts';
 import { smallBytesOf, smallSourceMarker } from './small-source.ts';
 import { TURN_BYTES } from '../../tuning/thresholds.ts';
@@ -19,6 +21,8 @@ export interface PartServices {
   readonly account: Account;
   /** If undefined, nothing spills. */
   readonly scratch: ScratchDisk | undefined;
+  /** Read only if the part `isMeasured`. */
+  readonly clock: Pick<Clock, 'monotonic'>;
 }
 
 /**
@@ -40,12 +44,14 @@ export function* runPart(
       yield* run.takeResults();
     }
     if (part.source.kind === 'counted') yield* run.counters();
+    if (run.profile !== undefined) yield run.profile.encode();
   } finally {
     run.close();
   }
 }
 
 class PartRun {
+  readonly profile: PartProfile | undefined;
   readonly #source: Generator<Uint8Array | undefined>;
   readonly #memory: QueryMemory;
   readonly #queue: Uint8Array[] = [];
@@ -65,13 +71,16 @@ class PartRun {
   constructor(
     part: PlanPart,
     source: Generator<Uint8Array | undefined>,
-    { account, scratch }: PartServices,
+    { account, scratch, clock }: PartServices,
   ) {
     const fragment = part.source.kind === 'counted' ? part.source.fragment : part.source;
     this.#source = source;
     this.#heldBack = part.source.kind === 'counted' ? 1 : 0;
     this.#memory = new QueryMemory(fragment.memoryBudgetBytes, account, part.memoryShare);
-    const results = partResults(part, this.#input(), {
+    const root = treeOf(part);
+    this.profile = part.isMeasured === true ? new PartProfile(root, clock) : undefined;
+    const results = partResults(part, root, this.#input(), {
+      profiler: this.profile?.profiler,
       memory: this.#memory,
       pause: () => this.#wait('paused'),
       isDue: () => this.#isDue(),
@@ -106,7 +115,7 @@ class PartRun {
   /** Runs the source for one time slice at most. Returns whether the operators can go on. */
   readSource(): boolean {
     for (let bytes = 0; bytes < TURN_BYTES.value;) {
-      const step = this.#source.next();
+      const step = this.profile?.stepSource(this.#source) ?? this.#source.next();
       this.#hasSourceEnded = step.done === true;
       if (step.done === true || step.value === undefined) break;
       this.#queue.push(step.value);
@@ -116,12 +125,7 @@ class PartRun {
   }
 
   readonly slice: AsyncSlice = (isDue) =>
-    new Promise((resolve) => {
-      this.#isDue = isDue;
-      this.#endSlice = resolve;
-      if (this.isDone) resolve();
-      this.#resume();
-    });
+    this.profile?.runSlice(() => this.#runSlice(isDue)) ?? this.#runSlice(isDue);
 
   /** Yields the batches of the last slice, and throws if that has failed. */
   *takeResults(): Generator<Uint8Array> {
@@ -146,6 +150,15 @@ class PartRun {
     this.#resume();
     this.#source.return(undefined);
     this.#memory.release();
+  }
+
+  #runSlice(isDue: () => boolean): Promise<void> {
+    return new Promise((resolve) => {
+      this.#isDue = isDue;
+      this.#endSlice = resolve;
+      if (this.isDone) resolve();
+      this.#resume();
+    });
   }
 
   async *#input(): AsyncGenerator<Uint8Array> {
