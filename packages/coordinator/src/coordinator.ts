@@ -56,6 +56,7 @@ import { StatementRunner } from './statements/statement-runner.ts';
 import { Writes } from './write/writes.ts';
 import { SelectCatalog } from './catalog/select-catalog.ts';
 import { PartHints } from './select/part-hints.ts';
+import { SingleSeries } from './select/single-series.ts';
 
 /**
  * The only route from clients to data. It joins the parts that log in, write, query and run
@@ -86,6 +87,7 @@ export class Coordinator implements DataService {
       pool: options.pool,
       plans: new PlanCache(),
       partHints: new PartHints(),
+      singleSeries: new SingleSeries(options.clock),
       listViews,
       ...(options.merges === undefined ? {} : { merges: options.merges }),
     };

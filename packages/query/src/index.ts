@@ -43,10 +43,12 @@ export { distribute, hasWorkToMove, type DistributedPlan } from './distribute/di
 export {
   findSpan,
   findUsefulSpan,
-  hasOneTablePerGroup,
+  onTables,
+  tellsTablesApart,
   type TagQuestion,
   type TagSpan,
 } from './distribute/tag-spans.ts';
+export { groupTagsOf, identifyingTagsOf, overAllTables } from './distribute/series-questions.ts';
 export { runPlan } from './exec/run-plan.ts';
 export type { PlanHost } from './exec/host/plan-host.ts';
 export { planGrantCondition } from './plan/plan-grant.ts';

@@ -27,7 +27,6 @@ import {
 } from '@tdnode/contracts';
 import {
   thresholds,
-  hasOneTablePerGroup,
   mixedSeriesWarning,
   type PlanCache,
   type PlanEnvironment,
@@ -67,7 +66,8 @@ import {
   type Batches,
   type StartPlan,
 } from './select-parts.ts';
-import { resultOf, mayHaveParts, settleParts, type PartsContext } from './settle-parts.ts';
+import { SingleSeries } from './single-series.ts';
+import { mayHaveParts, settleParts, type PartsContext } from './settle-parts.ts';
 
 /** The dependencies and settings of a SELECT. */
 export interface SelectEnvironment extends MetadataSource {
@@ -104,6 +104,8 @@ export interface SelectEnvironment extends MetadataSource {
   readonly plans?: PlanCache;
   /** Without it, every plan that can have parts runs with them. */
   readonly partHints?: PartHints;
+  /** Without it, selects share no answers about their series. */
+  readonly singleSeries?: SingleSeries;
 }
 
 /** A query's result. A small one is an array, and others are streamed as the caller reads them. */
@@ -199,10 +201,11 @@ async function startWithChecks(
 async function runChecks(checks: readonly SeriesCheck[], run: SelectRun): Promise<void> {
   const read: RunForPlanner = async (one) =>
     readForPlanner(await startAsGiven(one, run), one, run.account);
+  const { clock, singleSeries = new SingleSeries(clock) } = run.environment;
   for (const check of checks) {
     if (run.seriesWarning !== undefined) return;
     const plan = await withChosenVgroups(check.plan, run, { isShown: false });
-    if (await resultOf(hasOneTablePerGroup({ ...check, plan }), read)) continue;
+    if (await singleSeries.isProven(plan, read)) continue;
     const warning = await mixedSeriesWarning(check, await startAsGiven(plan, run));
     run.seriesWarning ??= warning;
   }

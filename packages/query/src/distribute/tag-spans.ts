@@ -2,13 +2,7 @@
 import { SqlType, ticksPerSecond } from '@tdnode/common';
 import { NO_INPUT, type Condition, type Fragment, type GroupKey } from '@tdnode/contracts';
 import { KeyTable } from '../operators/key-table.ts';
-import type {
-  AggregateMerge,
-  Gather,
-  PlanTarget,
-  QueryPlan,
-  SeriesCheck,
-} from '../physical/nodes.ts';
+import type { AggregateMerge, Gather, PlanTarget, QueryPlan } from '../physical/nodes.ts';
 import type { PlanSteps } from '../plan/plan-steps.ts';
 import { ALL_TIME } from '../logical/ranges.ts';
 import {
@@ -46,17 +40,17 @@ export function* findUsefulSpan(question: TagQuestion, settings: Settings): Plan
   return span === 'vgroup' && question.targets.length === 1 ? 'any' : span;
 }
 
-/** Whether tags alone show that each group has one table at most. That costs far less than the check's plan. */
-export function* hasOneTablePerGroup({ plan }: SeriesCheck): PlanSteps<boolean> {
-  const { root } = plan;
-  if (root.kind !== 'gather' || root.merge.kind !== 'aggregate') return false;
-  if (root.targets.length === 0) return true;
-  const tags = root.merge.shape.groupBy.filter((key) => key.kind === 'tag');
-  const question = { table: root.table, targets: root.targets, tags };
-  const tables = yield* countOf('tables', question, plan);
+/** Whether no two tables have the same values of the tags. False if that takes more than `maxTables` to tell. */
+export function* tellsTablesApart(
+  question: TagQuestion,
+  settings: Settings,
+  maxTables = Infinity,
+): PlanSteps<boolean> {
+  const tables = yield* countOf('tables', question, settings);
   if (tables <= 1) return true;
-  if (tags.length === 0 || tables > MAX_COMPARED_TABLES.value) return false;
-  return (yield* findSpan(question, plan)) === 'table';
+  if (question.tags.length === 0) return false;
+  if (tables > Math.min(maxTables, MAX_COMPARED_TABLES.value)) return false;
+  return (yield* findSpan(question, settings)) === 'table';
 }
 
 /** The span as it is now, or `any` if the tables are too many. */
@@ -94,7 +88,7 @@ function sameTables({
 }
 
 /** The condition with its tests of columns taken as true. */
-function onTables(condition: Condition): Condition {
+export function onTables(condition: Condition): Condition {
   if ('parts' in condition) return { kind: condition.kind, parts: condition.parts.map(onTables) };
   const isOnRows = condition.kind === 'test' && condition.operand.source === 'column';
   return isOnRows ? { kind: 'constant', value: true } : condition;

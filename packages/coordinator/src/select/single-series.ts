@@ -1,0 +1,128 @@
+import { BoundedCache, type Clock } from '@tdnode/common';
+import {
+  groupTagsOf,
+  identifyingTagsOf,
+  onTables,
+  overAllTables,
+  tellsTablesApart,
+  type QueryPlan,
+  type TagQuestion,
+} from '@tdnode/query';
+import type { RunForPlanner } from '../merge/planning.ts';
+import { resultOf } from './settle-parts.ts';
+
+/** How long an answer is reused, and so how late the warning about a new table can be. */
+const PERIOD_MS = 5000;
+/** This many similar selects of a period always ask, so a person who tries queries gets exact warnings. */
+const EXACT_SELECTS = 16;
+/** Asking for one select costs about as much as listing the tags of this many tables. */
+const TABLES_PER_SELECT = 64;
+const MAX_PERIODS = 256;
+const MAX_FILTERS = 256;
+const MAX_FILTER_LENGTH = 512;
+
+/** What is known about the selects that read the same vgroups of a table by the same tags. */
+interface Period {
+  /** Monotonic, and before any of its answers was asked for. */
+  readonly startMs: number;
+  selects: number;
+  /** The select that next asks about all tables. */
+  nextAttempt: number;
+  /** The tags tell all tables apart, so every such select has one table per group. */
+  areAllApart: boolean;
+  /** By `filterKeyOf`, the filters under which they do. */
+  readonly filters: BoundedCache<string, true>;
+}
+
+/**
+ * Finds out from tags alone whether each group of a series check has one table at most, so that its
+ * select needs no warning. Asking the vnodes adds a sixth to a short select, so frequent selects share
+ * answers for a while. Only a yes is reused: a warning is always based on the present rows.
+ */
+export class SingleSeries {
+  readonly #clock: Clock;
+  readonly #periods = new BoundedCache<string, Period>(MAX_PERIODS);
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** `plan` is that of the check, with its vgroups chosen. False if only its rows can tell. */
+  isProven(plan: QueryPlan, run: RunForPlanner): boolean | Promise<boolean> {
+    const question = groupTagsOf(plan);
+    if (question === undefined) return false;
+    if (question.targets.length === 0) return true;
+    const period = this.#periodOf(question);
+    if (period.areAllApart) return true;
+    if (++period.selects <= EXACT_SELECTS) return resultOf(tellsTablesApart(question, plan), run);
+    if (period.selects === period.nextAttempt) return askAboutAll(question, plan, period, run);
+    return askOnce(question, plan, period, run);
+  }
+
+  #periodOf(question: TagQuestion): Period {
+    const key = periodKeyOf(question);
+    const nowMs = this.#clock.monotonic();
+    let period = this.#periods.get(key);
+    if (period === undefined || nowMs - period.startMs >= PERIOD_MS) {
+      period = {
+        startMs: nowMs,
+        selects: 0,
+        nextAttempt: EXACT_SELECTS + 1,
+        areAllApart: false,
+        filters: new BoundedCache(MAX_FILTERS),
+      };
+      this.#periods.set(key, period);
+    }
+    return period;
+  }
+}
+
+/** Compares all tables, unless that would cost more than the period's selects have spent on asking. */
+async function askAboutAll(
+  question: TagQuestion,
+  plan: QueryPlan,
+  period: Period,
+  run: RunForPlanner,
+): Promise<boolean> {
+  period.nextAttempt *= 2;
+  // A user with a grant on some tables must not read the tags of others.
+  if (question.table.permitted !== undefined) return askOnce(question, plan, period, run);
+  const all = overAllTables(question, identifyingTagsOf(question));
+  const maxTables = period.selects * TABLES_PER_SELECT;
+  if (await resultOf(tellsTablesApart(all, plan, maxTables), run)) period.areAllApart = true;
+  return period.areAllApart || askOnce(question, plan, period, run);
+}
+
+/** Asks about the tables of the question's filter, unless a select with the same one has. */
+async function askOnce(
+  question: TagQuestion,
+  plan: QueryPlan,
+  { filters }: Period,
+  run: RunForPlanner,
+): Promise<boolean> {
+  const key = filterKeyOf(question);
+  if (filters.has(key)) return true;
+  const areApart = await resultOf(tellsTablesApart(question, plan), run);
+  if (areApart && key.length <= MAX_FILTER_LENGTH) filters.set(key, true);
+  return areApart;
+}
+
+function periodKeyOf(question: TagQuestion): string {
+  let key = `${question.table.uid} ${question.tags.length} tags`;
+  for (const { colId } of identifyingTagsOf(question)) key += ` ${colId}`;
+  key += ' vgroups';
+  for (const { vgId } of question.targets) key += ` ${vgId}`;
+  return key;
+}
+
+/** Equal only for filters that choose the same tables. */
+function filterKeyOf({ targets }: TagQuestion): string {
+  const { filter } = targets[0]!.fragment;
+  if (filter === undefined) return '';
+  // JSON has no bigints or infinities, and prints bytes as an object with a member for each.
+  return JSON.stringify(onTables(filter), (_, value: unknown) =>
+    typeof value === 'bigint' || typeof value === 'number' || value instanceof Uint8Array
+      ? `${typeof value} ${String(value)}`
+      : value,
+  );
+}

@@ -1,0 +1,74 @@
+/** Frequent selects share the check behind the warning about several tables in one group. */
+import { Coordinator } from '@tdnode/coordinator';
+import { allRowsOf, startCluster } from '@tdnode/testcluster';
+import { ManualClock, NO_FAILOVER, sql } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
+
+const CONTEXT = { user: 'root', password: '', pathDb: 'd', dialect: 3, clientAddress: '127.0.0.1' };
+const DEVICES = 40;
+/** More than the selects of a period that always ask. */
+const FREQUENT = 20;
+const PERIOD_MS = 5000;
+
+async function withDevices() {
+  const { first } = await startCluster({ dnodes: 1, settings: NO_FAILOVER });
+  const addTable = (name: string, dev: number) =>
+    sql(first, `insert into d.${name} using d.m tags (${dev}, 0) values (now, 1) (now + 1s, 2)`);
+  await sql(first, 'create database d vgroups 1');
+  await sql(first, 'create table d.m (ts timestamp, v int) tags (dev int, site int)');
+  for (let dev = 0; dev < DEVICES; dev++) await addTable(`t${dev}`, dev);
+  const { vnodes } = first.core.coordinatorOptions;
+  const clock = new ManualClock(Date.now());
+  let fragments = 0;
+  const query = (request) => {
+    fragments++;
+    return vnodes.query(request);
+  };
+  const options = { ...first.core.coordinatorOptions, clock, vnodes: { ...vnodes, query } };
+  const coordinator = new Coordinator(options);
+  const select = async (rest: string) => {
+    fragments = 0;
+    const result = await coordinator.execute(Buffer.from(`select twa(v) from m ${rest}`), CONTEXT);
+    await allRowsOf(result.batches);
+    return { isWarned: result.warning !== undefined, fragments };
+  };
+  const repeat = async (rest: string) => {
+    for (let run = 0; run < FREQUENT; run++) await select(rest);
+  };
+  return { addTable, clock, select, repeat };
+}
+
+test('frequent selects of any device run no check, and warn of a new table in the next period', async () => {
+  const { addTable, clock, select, repeat } = await withDevices();
+  await repeat('where dev = 1');
+  expect(await select('where dev = 2')).toEqual({ isWarned: false, fragments: 1 });
+  await addTable('second', 2);
+  clock.advance(PERIOD_MS);
+  expect(await select('where dev = 2')).toMatchObject({ isWarned: true });
+});
+
+test('an occasional select warns of a new table at once', async () => {
+  const { addTable, select } = await withDevices();
+  expect(await select('where dev = 2')).toMatchObject({ isWarned: false });
+  await addTable('second', 2);
+  expect(await select('where dev = 2')).toMatchObject({ isWarned: true });
+});
+
+test('if one device has two tables, only the answers for the others are reused', async () => {
+  const { addTable, select, repeat } = await withDevices();
+  await addTable('second', 2);
+  await repeat('where dev = 1');
+  expect(await select('where dev = 1')).toEqual({ isWarned: false, fragments: 1 });
+  await repeat('where dev = 2');
+  expect(await select('where dev = 2')).toMatchObject({ isWarned: true });
+});
+
+test.each(['where dev in (1, 2)', 'where dev >= 1', 'where dev <> 1', 'where dev = 1 or site = 0'])(
+  'the answer for single devices does not serve %s',
+  async (rest) => {
+    const { select, repeat } = await withDevices();
+    await repeat('where dev = 1');
+    await repeat(rest);
+    expect(await select(rest)).toMatchObject({ isWarned: true });
+  },
+);
