@@ -52,7 +52,7 @@ test('operators show their rows, and the totals add up', async () => {
   );
   const [[groups]] = await sql(dnode, 'select count(distinct v) - 1 from d.m');
   expect(below(lines, 'Limit')).toMatch(/^returned 3 rows; [\d.]+ ms$/);
-  expect(below(lines, 'Gather')).toContain(`returned ${groups} rows; waited `);
+  expect(below(lines, 'Gather')).toContain(`returned ${Number(groups)} rows; waited `);
   const totals = lines.slice(-5);
   expect(totals[0]).toMatch(/^Planning, with [\d.]+ ms for 1 query of its own: /);
   expect(totals[4]).toMatch(/^3 rows in /);

@@ -16,14 +16,14 @@ test('each operator gets its own time and spills, and neither waits nor pauses',
     nowMs += ms;
   };
   const host = {
-    async *open(_: PlanTarget) {
+    async *open(_target: PlanTarget) {
       for (let batch = 0; batch < 2; batch++) {
         await waitFor(100);
         yield new Uint8Array(1);
       }
     },
     pause: () => waitFor(1000),
-    newFile: () => ({ append: (_: Uint8Array) => 0, read() {}, close() {} }),
+    newFile: () => ({ append: (_bytes: Uint8Array) => 0, read() {}, close() {} }),
   };
   const profiler = new Profiler(sort, { monotonic: () => nowMs });
   async function* gathered(own: typeof host): AsyncGenerator<Batch> {
