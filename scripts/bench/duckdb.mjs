@@ -3,8 +3,11 @@ import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
+import { ownCpuMs } from './measures.mjs';
 
 const NO_DOWNLOADS = { autoinstall_known_extensions: 'false', autoload_known_extensions: 'false' };
+
+const plainValue = (value) => (value === null || typeof value === 'string' ? value : Number(value));
 
 export class DuckDb {
   name = 'DuckDB';
@@ -30,8 +33,7 @@ export class DuckDb {
 
   /** CPU time so far, ms. The driver only waits while a query runs. */
   get cpuMs() {
-    const { user, system } = process.cpuUsage();
-    return (user + system) / 1000;
+    return ownCpuMs();
   }
 
   /** Stores the table `(ts, v, device)` in the order of devices and times, and compresses it. */
@@ -47,10 +49,18 @@ export class DuckDb {
     await this.#connection.run('checkpoint');
   }
 
-  /** The rows of a result of numbers. */
+  /** The rows of a result of numbers and strings. */
   async rows(sql) {
     const result = await this.#connection.runAndReadAll(sql);
-    return result.getRows().map((row) => row.map(Number));
+    return result.getRows().map((row) => row.map(plainValue));
+  }
+
+  /** The size of all tables, as of the last checkpoint. */
+  async diskBytes() {
+    const [[bytes]] = await this.rows(
+      'select used_blocks * block_size from pragma_database_size()',
+    );
+    return bytes;
   }
 
   close() {

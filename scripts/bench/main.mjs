@@ -13,6 +13,7 @@ const SCRIPTS = {
   limits: 'resident memory and stalls, against their limits',
   mqtt: 'a source beside mosquitto_sub',
   neighbours: "other clients' latency beside heavy statements",
+  peers: 'everyday analysis, beside DuckDB and ClickHouse',
   pipe: 'copying to a second server',
   postgres: "PostgreSQL's protocol beside REST and PostgreSQL",
   'replicated-ingest': 'three replicas beside one',

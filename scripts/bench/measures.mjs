@@ -9,6 +9,10 @@ export function percentile(numbers, share) {
 
 export const median = (numbers) => percentile(numbers, 0.5);
 
+export function geometricMean(numbers) {
+  return Math.exp(numbers.reduce((sum, number) => sum + Math.log(number), 0) / numbers.length);
+}
+
 /** The median of each field over some runs. */
 export function medians(runs) {
   const names = Object.keys(runs[0]);
@@ -19,6 +23,12 @@ export async function secondsOf(work) {
   const start = performance.now();
   await work();
   return (performance.now() - start) / 1000;
+}
+
+/** The CPU time of this process so far, with that of the engines that it has loaded. */
+export function ownCpuMs() {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
 }
 
 /** The resident memory of a process and its peak so far; 0 once it has ended. Linux only. */

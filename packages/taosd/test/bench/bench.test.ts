@@ -38,3 +38,13 @@ test('many series are written and counted, beside another build', async () => {
   expect(stdout).toContain('3000 series');
   expect(stdout.match(/ [\d.]+ +[\d.]+ \([\d.]+\)$/gmu)).toHaveLength(5);
 });
+
+test.each([
+  [[], 32],
+  [['--memtable', '--small-tables', '--only', 'shares'], 2],
+])("analysis queries have DuckDB's results, with the flags %j", async (flags, queries) => {
+  const words = ['peers', '--scale', '0.01', '--turns', '1', ...flags];
+  const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, ...words]);
+  expect(stdout).toMatch(new RegExp(`^geometric mean of all ${queries} +[\\d.]+ `, 'mu'));
+  expect(stdout).not.toContain('have not stayed in the memtable');
+});
