@@ -32,7 +32,8 @@ export { windowCutter } from './operators/window.ts';
 export { windowOfRollup } from './rollup/fit.ts';
 export { finalBefore, finalBeforeRemoval, type RemovedBefore } from './rollup/final-windows.ts';
 export { cutoffOf, historyGaps, rawRowsFrom, type HistoryFacts } from './rollup/history-gaps.ts';
-export { useRollups, type TableHistoryRead } from './rollup/use-rollups.ts';
+export { useRollups, type RollupEnvironment, type TableHistoryRead } from './rollup/use-rollups.ts';
+export { noteUnusedRollups } from './rollup/unused-rollups.ts';
 export { sumOrNull } from './functions/sum.ts';
 export { runFragment, type RunFragment } from './exec/fragment/run-fragment.ts';
 export { canMergeSynchronously, mergeSynchronously } from './exec/merge/merge-synchronously.ts';
@@ -42,10 +43,12 @@ export { distribute, hasWorkToMove, type DistributedPlan } from './distribute/di
 export {
   findSpan,
   findUsefulSpan,
-  hasOneTablePerGroup,
+  onTables,
+  tellsTablesApart,
   type TagQuestion,
   type TagSpan,
 } from './distribute/tag-spans.ts';
+export { groupTagsOf, identifyingTagsOf, overAllTables } from './distribute/series-questions.ts';
 export { runPlan } from './exec/run-plan.ts';
 export type { PlanHost } from './exec/host/plan-host.ts';
 export { planGrantCondition } from './plan/plan-grant.ts';
@@ -56,7 +59,10 @@ export type { RowWindowPlan, EdgeSelects, StreamPlan } from './plan/plan-stream.
 export type { StreamPartitions } from './plan/stream-partitions.ts';
 export type { WindowCutter } from './operators/window-cutter.ts';
 export { boundingRange, deletedRange, storedTable } from './plan/plan-delete.ts';
-export { explainPlan } from './physical/explain.ts';
+export { explainPlan, type TargetAnalysis } from './physical/explain.ts';
+export { decodeMeasures, operatorsOf, sumOfMeasures } from './physical/measures.ts';
+export type { Measures, TreeMeasures } from './physical/measures.ts';
+export type { PlanObserver } from './exec/host/plan-host.ts';
 export { decodeCounts } from './exec/scan/counting-scan.ts';
 export { RequestPatterns } from './exec/host/request-patterns.ts';
 export { QueryMemory } from './exec/host/query-memory.ts';
