@@ -164,7 +164,13 @@ export {
   hasInvalidBytes,
 } from './text/decode.ts';
 export type { DecodeOptions } from './text/decode.ts';
-export { matchesLike, withEscape, withEscapedWildcards, withWrittenEscapes } from './names/like.ts';
+export {
+  likeLiteralOf,
+  matchesLike,
+  withEscape,
+  withEscapedWildcards,
+  withWrittenEscapes,
+} from './names/like.ts';
 export { InFlightMap } from './in-flight/in-flight-map.ts';
 export { RecentValues } from './names/recent-values.ts';
 export { HashSet } from './names/hash-set.ts';

@@ -8,5 +8,18 @@ export {
   sumDense,
   sumDeviations,
 } from './doubles.ts';
-export { borrowVector, returnVector } from './instance.ts';
+export {
+  Operation,
+  blend,
+  calculate,
+  compare,
+  connect,
+  type Numbers,
+  type Outcomes,
+  type Target,
+} from './elementwise.ts';
+export { borrowSpareVector, borrowVector, returnVector } from './instance.ts';
+export { sumKnown, type KnownSum } from './known-sum.ts';
+export { MAX_LITERAL_BYTES, markLiteral, type Anchor, type Literal } from './literal-search.ts';
 export { ownChunk } from './own-chunk.ts';
+export { listBits, markCodes, markRange, wordsOf, type RowBits } from './row-bits.ts';

@@ -5,15 +5,18 @@
 import { WASM_BASE64 } from '../build/wasm.js';
 import { isAddressSpaceLimited } from './address-limit.ts';
 import { CHUNK_VALUES, MINI_BLOCK } from './chunk.ts';
+import { STAGING_BYTES, stagingAt, type QueryKernels, type Staging } from './staging.ts';
 
 const PAGE_BYTES = 65_536;
 /** Follows each area, because kernels read and write whole 128-bit vectors. */
 const SLACK_BYTES = 64;
 /** The vectors that `borrowVector` can lend at a time: 4 MiB. */
 const LENT_VECTORS = 128;
+/** Expressions leave this many of them to the decoders. */
+const RESERVED_VECTORS = 16;
 
 /** The exports of `kernels.wat`, which describes them. */
-interface Kernels {
+interface Kernels extends QueryKernels {
   unpack(packed: number, widths: number, out: number, end: number): void;
   addUp(at: number, end: number, start: number, zigzag: number): void;
   toIntegers(at: number, end: number, out: number, origin: number): void;
@@ -57,6 +60,7 @@ export interface Instance {
   readonly to: Int32Array;
   readonly results: Float64Array;
   readonly freeVectors: Float64Array[];
+  readonly staging: Staging;
 }
 
 /** Null where the kernels cannot run. */
@@ -71,6 +75,14 @@ export function ownInstance(): Instance | undefined {
   return instance ?? undefined;
 }
 
+/**
+ * The instance, if a scan has started it. Expressions and filters start none, so that threads
+ * without storage do not reserve its addresses.
+ */
+export function runningInstance(): Instance | undefined {
+  return instance ?? undefined;
+}
+
 /** The instance, if this array is a view of its memory. */
 export function instanceHolding(data: Float64Array): Instance | undefined {
   return data.buffer === instance?.buffer ? instance : undefined;
@@ -82,6 +94,12 @@ export function instanceHolding(data: Float64Array): Instance | undefined {
  */
 export function borrowVector(): Float64Array | undefined {
   return ownInstance()?.freeVectors.pop();
+}
+
+/** Like `borrowVector`, but lends nothing unless the instance is running and has many vectors left. */
+export function borrowSpareVector(): Float64Array | undefined {
+  const free = instance?.freeVectors;
+  return free !== undefined && free.length > RESERVED_VECTORS ? free.pop() : undefined;
 }
 
 /** Takes back the result of `borrowVector`, which must not be used afterwards. */
@@ -104,6 +122,7 @@ function instantiate(): Instance | null {
   const [packed, integers, from, to] = [0, 1, 2, 3].map(() => reserve(4 * CHUNK_VALUES));
   const bits = reserve(CHUNK_VALUES / 8);
   const results = reserve(8 * CHUNK_VALUES);
+  const staging = reserve(STAGING_BYTES);
   const vectors = Array.from({ length: LENT_VECTORS }, () => reserve(8 * CHUNK_VALUES));
   const widths = reserve(CHUNK_VALUES / MINI_BLOCK);
   const pages = Math.ceil(end / PAGE_BYTES);
@@ -128,5 +147,6 @@ function instantiate(): Instance | null {
     to: new Int32Array(buffer, to, CHUNK_VALUES),
     results: new Float64Array(buffer, results, CHUNK_VALUES),
     freeVectors: vectors.map((at) => new Float64Array(buffer, at, CHUNK_VALUES)),
+    staging: stagingAt(buffer, staging),
   };
 }

@@ -293,4 +293,308 @@
     (local.set $y (f64x2.add (local.get $abSquares) (local.get $cdSquares)))
     (f64.store (local.get $out) (f64.add (f64x2.extract_lane 0 (local.get $x)) (f64x2.extract_lane 1 (local.get $x))))
     (f64.store offset=8 (local.get $out)
-      (f64.add (f64x2.extract_lane 0 (local.get $y)) (f64x2.extract_lane 1 (local.get $y))))))
+      (f64.add (f64x2.extract_lane 0 (local.get $y)) (f64x2.extract_lane 1 (local.get $y)))))
+
+  ;; ---- Expressions ----
+  ;;
+  ;; These take whole pairs of doubles, and `$end` is that of `$out`. An operand comes with its step:
+  ;; 16 for a vector, and 0 for a pair that stands for a constant. The plain loops are in `elementwise.ts`.
+
+  ;; `$operation` is a value of `Operation`. A result whose size exceeds `$limit` becomes NaN.
+  ;; Returns 1 if there was any.
+  (func $calculate (export "calculate")
+    (param $operation i32) (param $a i32) (param $aStep i32) (param $b i32) (param $bStep i32)
+    (param $out i32) (param $end i32) (param $limit f64) (result i32)
+    (local $x v128) (local $y v128) (local $limits v128) (local $nans v128) (local $size v128) (local $anyExceeds v128)
+    (local.set $nans (f64x2.splat (f64.const nan)))
+    (local.set $limits (f64x2.splat (local.get $limit)))
+    (loop $pairs
+      (local.set $x (v128.load (local.get $a)))
+      (local.set $y (v128.load (local.get $b)))
+      (local.set $x
+        (block $result (result v128)
+          (block $abs
+            (block $ceil
+              (block $floor
+                (block $divide
+                  (block $multiply
+                    (block $subtract
+                      (block $add
+                        (br_if $add (i32.eqz (local.get $operation)))
+                        (br_if $subtract (i32.eq (local.get $operation) (i32.const 1)))
+                        (br_if $multiply (i32.eq (local.get $operation) (i32.const 2)))
+                        (br_if $divide (i32.eq (local.get $operation) (i32.const 3)))
+                        (br_if $floor (i32.eq (local.get $operation) (i32.const 4)))
+                        (br_if $ceil (i32.eq (local.get $operation) (i32.const 5)))
+                        (br $abs))
+                      (br $result (f64x2.add (local.get $x) (local.get $y))))
+                    (br $result (f64x2.sub (local.get $x) (local.get $y))))
+                  (br $result (f64x2.mul (local.get $x) (local.get $y))))
+                (br $result (f64x2.div (local.get $x) (local.get $y))))
+              (br $result (f64x2.floor (local.get $x))))
+            (br $result (f64x2.ceil (local.get $x))))
+          (f64x2.abs (local.get $x))))
+      (local.set $size (f64x2.abs (local.get $x)))
+      (local.set $anyExceeds (v128.or (local.get $anyExceeds) (f64x2.gt (local.get $size) (local.get $limits))))
+      ;; This also gives every NaN the same bits.
+      (v128.store (local.get $out)
+        (v128.bitselect (local.get $x) (local.get $nans) (f64x2.le (local.get $size) (local.get $limits))))
+      (local.set $a (i32.add (local.get $a) (local.get $aStep)))
+      (local.set $b (i32.add (local.get $b) (local.get $bStep)))
+      (local.set $out (i32.add (local.get $out) (i32.const 16)))
+      (br_if $pairs (i32.lt_u (local.get $out) (local.get $end))))
+    (v128.any_true (local.get $anyExceeds)))
+
+  ;; Writes `$less`, `$equal` or `$greater`, or NaN if an operand is.
+  (func $compare (export "compare")
+    (param $a i32) (param $aStep i32) (param $b i32) (param $bStep i32) (param $out i32) (param $end i32)
+    (param $less f64) (param $equal f64) (param $greater f64)
+    (local $x v128) (local $y v128) (local $nans v128) (local $ifLess v128) (local $ifEqual v128) (local $ifGreater v128)
+    ;; At most one comparison holds, and its bits turn NaN into its result.
+    (local.set $nans (f64x2.splat (f64.const nan)))
+    (local.set $ifLess (v128.xor (local.get $nans) (f64x2.splat (local.get $less))))
+    (local.set $ifEqual (v128.xor (local.get $nans) (f64x2.splat (local.get $equal))))
+    (local.set $ifGreater (v128.xor (local.get $nans) (f64x2.splat (local.get $greater))))
+    (loop $pairs
+      (local.set $x (v128.load (local.get $a)))
+      (local.set $y (v128.load (local.get $b)))
+      (v128.store (local.get $out)
+        (v128.xor
+          (v128.xor (local.get $nans) (v128.and (f64x2.lt (local.get $x) (local.get $y)) (local.get $ifLess)))
+          (v128.xor
+            (v128.and (f64x2.eq (local.get $x) (local.get $y)) (local.get $ifEqual))
+            (v128.and (f64x2.gt (local.get $x) (local.get $y)) (local.get $ifGreater)))))
+      (local.set $a (i32.add (local.get $a) (local.get $aStep)))
+      (local.set $b (i32.add (local.get $b) (local.get $bStep)))
+      (local.set $out (i32.add (local.get $out) (i32.const 16)))
+      (br_if $pairs (i32.lt_u (local.get $out) (local.get $end)))))
+
+  ;; Three-valued `or` if `$isOr` is 1, and otherwise `and`.
+  (func $connect (export "connect")
+    (param $isOr i32) (param $a i32) (param $aStep i32) (param $b i32) (param $bStep i32) (param $out i32) (param $end i32)
+    (local $x v128) (local $y v128) (local $zeros v128) (local $ones v128) (local $nans v128)
+    (local $isTrue v128) (local $isFalse v128)
+    (local.set $ones (f64x2.splat (f64.const 1)))
+    (local.set $nans (f64x2.splat (f64.const nan)))
+    (loop $pairs
+      (local.set $x (f64x2.abs (v128.load (local.get $a))))
+      (local.set $y (f64x2.abs (v128.load (local.get $b))))
+      (if (local.get $isOr)
+        (then
+          (local.set $isTrue (v128.or (f64x2.gt (local.get $x) (local.get $zeros)) (f64x2.gt (local.get $y) (local.get $zeros))))
+          (local.set $isFalse (v128.and (f64x2.eq (local.get $x) (local.get $zeros)) (f64x2.eq (local.get $y) (local.get $zeros)))))
+        (else
+          (local.set $isTrue (v128.and (f64x2.gt (local.get $x) (local.get $zeros)) (f64x2.gt (local.get $y) (local.get $zeros))))
+          (local.set $isFalse (v128.or (f64x2.eq (local.get $x) (local.get $zeros)) (f64x2.eq (local.get $y) (local.get $zeros))))))
+      (v128.store (local.get $out)
+        (v128.andnot (v128.bitselect (local.get $ones) (local.get $nans) (local.get $isTrue)) (local.get $isFalse)))
+      (local.set $a (i32.add (local.get $a) (local.get $aStep)))
+      (local.set $b (i32.add (local.get $b) (local.get $bStep)))
+      (local.set $out (i32.add (local.get $out) (i32.const 16)))
+      (br_if $pairs (i32.lt_u (local.get $out) (local.get $end)))))
+
+  ;; Writes `$a` where the condition is neither 0 nor NaN, and otherwise `$b`.
+  (func $blend (export "blend")
+    (param $condition i32) (param $conditionStep i32) (param $a i32) (param $aStep i32) (param $b i32) (param $bStep i32)
+    (param $out i32) (param $end i32)
+    (local $zeros v128)
+    (loop $pairs
+      (v128.store (local.get $out)
+        (v128.bitselect (v128.load (local.get $a)) (v128.load (local.get $b))
+          (f64x2.gt (f64x2.abs (v128.load (local.get $condition))) (local.get $zeros))))
+      (local.set $condition (i32.add (local.get $condition) (local.get $conditionStep)))
+      (local.set $a (i32.add (local.get $a) (local.get $aStep)))
+      (local.set $b (i32.add (local.get $b) (local.get $bStep)))
+      (local.set $out (i32.add (local.get $out) (i32.const 16)))
+      (br_if $pairs (i32.lt_u (local.get $out) (local.get $end)))))
+
+  ;; For a multiple of four doubles, writes six to `$out`: four partial sums of those that are not
+  ;; NaN, and two partial counts. The plain loop is in `known-sum.ts`.
+  (func $sumKnown (export "sumKnown") (param $at i32) (param $end i32) (param $out i32)
+    (local $x v128) (local $y v128) (local $xKnown v128) (local $yKnown v128)
+    (local $ab v128) (local $cd v128) (local $counts v128)
+    (loop $fours
+      (local.set $x (v128.load (local.get $at)))
+      (local.set $y (v128.load offset=16 (local.get $at)))
+      (local.set $xKnown (f64x2.eq (local.get $x) (local.get $x)))
+      (local.set $yKnown (f64x2.eq (local.get $y) (local.get $y)))
+      (local.set $ab (f64x2.add (local.get $ab) (v128.and (local.get $x) (local.get $xKnown))))
+      (local.set $cd (f64x2.add (local.get $cd) (v128.and (local.get $y) (local.get $yKnown))))
+      ;; A comparison that holds gives -1.
+      (local.set $counts (i64x2.sub (local.get $counts) (i64x2.add (local.get $xKnown) (local.get $yKnown))))
+      (local.set $at (i32.add (local.get $at) (i32.const 32)))
+      (br_if $fours (i32.lt_u (local.get $at) (local.get $end))))
+    (v128.store (local.get $out) (local.get $ab))
+    (v128.store offset=16 (local.get $out) (local.get $cd))
+    (f64.store offset=32 (local.get $out) (f64.convert_i64_s (i64x2.extract_lane 0 (local.get $counts))))
+    (f64.store offset=40 (local.get $out) (f64.convert_i64_s (i64x2.extract_lane 1 (local.get $counts)))))
+
+  ;; ---- Filters ----
+  ;;
+  ;; These have one bit for each row. The plain loops are in `row-bits.ts` and `literal-search.ts`.
+
+  ;; Writes a bit for each double, eight at a time: whether it lies in the closed range.
+  (func $markRange (export "markRange") (param $at i32) (param $end i32) (param $bits i32) (param $low f64) (param $high f64)
+    (local $lows v128) (local $highs v128) (local $a v128) (local $b v128) (local $c v128) (local $d v128)
+    (local.set $lows (f64x2.splat (local.get $low)))
+    (local.set $highs (f64x2.splat (local.get $high)))
+    (loop $eights
+      (local.set $a (v128.load (local.get $at)))
+      (local.set $b (v128.load offset=16 (local.get $at)))
+      (local.set $c (v128.load offset=32 (local.get $at)))
+      (local.set $d (v128.load offset=48 (local.get $at)))
+      ;; Two narrowings leave 16 bits of each comparison's 64.
+      (i32.store8 (local.get $bits)
+        (i16x8.bitmask
+          (i16x8.narrow_i32x4_s
+            (i16x8.narrow_i32x4_s
+              (v128.and (f64x2.ge (local.get $a) (local.get $lows)) (f64x2.le (local.get $a) (local.get $highs)))
+              (v128.and (f64x2.ge (local.get $b) (local.get $lows)) (f64x2.le (local.get $b) (local.get $highs))))
+            (i16x8.narrow_i32x4_s
+              (v128.and (f64x2.ge (local.get $c) (local.get $lows)) (f64x2.le (local.get $c) (local.get $highs)))
+              (v128.and (f64x2.ge (local.get $d) (local.get $lows)) (f64x2.le (local.get $d) (local.get $highs)))))))
+      (local.set $bits (i32.add (local.get $bits) (i32.const 1)))
+      (local.set $at (i32.add (local.get $at) (i32.const 64)))
+      (br_if $eights (i32.lt_u (local.get $at) (local.get $end)))))
+
+  ;; Writes a bit for each 32-bit code, sixteen at a time: the bit of `$wanted` that has this number.
+  ;; The codes must be below 128, so that one swizzle finds the bytes of those bits, and another their masks.
+  (func $markCodes (export "markCodes") (param $at i32) (param $end i32) (param $bits i32) (param $wanted i32)
+    (local $table v128) (local $masks v128) (local $sevens v128) (local $codes v128) (local $mask v128)
+    (local.set $table (v128.load (local.get $wanted)))
+    (local.set $masks (i64x2.splat (i64.const 0x8040201008040201)))
+    (local.set $sevens (i8x16.splat (i32.const 7)))
+    (loop $sixteens
+      (local.set $codes
+        (i8x16.narrow_i16x8_s
+          (i16x8.narrow_i32x4_s (v128.load (local.get $at)) (v128.load offset=16 (local.get $at)))
+          (i16x8.narrow_i32x4_s (v128.load offset=32 (local.get $at)) (v128.load offset=48 (local.get $at)))))
+      (local.set $mask (i8x16.swizzle (local.get $masks) (v128.and (local.get $codes) (local.get $sevens))))
+      (i32.store16 (local.get $bits)
+        (i8x16.bitmask
+          (i8x16.eq (local.get $mask)
+            (v128.and (local.get $mask) (i8x16.swizzle (local.get $table) (i8x16.shr_u (local.get $codes) (i32.const 3)))))))
+      (local.set $bits (i32.add (local.get $bits) (i32.const 2)))
+      (local.set $at (i32.add (local.get $at) (i32.const 64)))
+      (br_if $sixteens (i32.lt_u (local.get $at) (local.get $end)))))
+
+  ;; Writes the numbers of the bits that are set as 32-bit integers, and returns the address after them.
+  (func $listBits (export "listBits") (param $at i32) (param $end i32) (param $out i32) (result i32)
+    (local $word i64) (local $first i32)
+    (loop $words
+      (local.set $word (i64.load (local.get $at)))
+      (if (i64.ne (local.get $word) (i64.const 0))
+        (then
+          (loop $ones
+            (i32.store (local.get $out) (i32.add (local.get $first) (i32.wrap_i64 (i64.ctz (local.get $word)))))
+            (local.set $out (i32.add (local.get $out) (i32.const 4)))
+            (local.set $word (i64.and (local.get $word) (i64.sub (local.get $word) (i64.const 1))))
+            (br_if $ones (i64.ne (local.get $word) (i64.const 0))))))
+      (local.set $first (i32.add (local.get $first) (i32.const 64)))
+      (local.set $at (i32.add (local.get $at) (i32.const 8)))
+      (br_if $words (i32.lt_u (local.get $at) (local.get $end))))
+    (local.get $out))
+
+  ;; The next two set the bits of those strings that have a literal, among the rows from the number
+  ;; `$row` to the number `$endRow`. A string's address is `$text` plus its entry in `$offsets`.
+  ;; `$literal` has 32 bytes and then 32 masks. A byte of the text fits if its `or` with the mask is the literal's.
+
+  ;; The literal begins at the start of the string or, if the value `$back` is not 0, so many bytes
+  ;; before its end. The string's length exceeds the value `$least` by at most the value `$span`.
+  (func $markAnchored (export "markAnchored")
+    (param $text i32) (param $offsets i32) (param $row i32) (param $endRow i32) (param $bits i32) (param $literal i32)
+    (param $back i32) (param $least i32) (param $span i32)
+    (local $start i32) (local $after i32) (local $at i32) (local $byte i32)
+    (local $head v128) (local $tail v128) (local $headMasks v128) (local $tailMasks v128)
+    (local.set $head (v128.load (local.get $literal)))
+    (local.set $tail (v128.load offset=16 (local.get $literal)))
+    (local.set $headMasks (v128.load offset=32 (local.get $literal)))
+    (local.set $tailMasks (v128.load offset=48 (local.get $literal)))
+    (local.set $offsets (i32.add (local.get $offsets) (i32.shl (local.get $row) (i32.const 2))))
+    (loop $rows
+      (local.set $start (i32.load (local.get $offsets)))
+      (local.set $after (i32.load offset=4 (local.get $offsets)))
+      ;; A string that is too short is compared from its start, so that no address lies before the text.
+      (local.set $at
+        (i32.add (local.get $text)
+          (select (i32.sub (local.get $after) (local.get $back)) (local.get $start)
+            (i32.lt_u (i32.sub (local.get $back) (i32.const 1)) (i32.sub (local.get $after) (local.get $start))))))
+      (if
+        (i32.and
+          (i32.le_u (i32.sub (i32.sub (local.get $after) (local.get $start)) (local.get $least)) (local.get $span))
+          (i8x16.all_true
+            (v128.and
+              (i8x16.eq (v128.or (v128.load (local.get $at)) (local.get $headMasks)) (local.get $head))
+              (i8x16.eq (v128.or (v128.load offset=16 (local.get $at)) (local.get $tailMasks)) (local.get $tail)))))
+        (then
+          (local.set $byte (i32.add (local.get $bits) (i32.shr_u (local.get $row) (i32.const 3))))
+          (i32.store8 (local.get $byte)
+            (i32.or (i32.load8_u (local.get $byte)) (i32.shl (i32.const 1) (i32.and (local.get $row) (i32.const 7)))))))
+      (local.set $offsets (i32.add (local.get $offsets) (i32.const 4)))
+      (local.set $row (i32.add (local.get $row) (i32.const 1)))
+      (br_if $rows (i32.lt_u (local.get $row) (local.get $endRow)))))
+
+  ;; The literal may lie anywhere, and has the value `$length`, which is not 0. Sixteen positions at
+  ;; a time are tried by its first, middle and last byte, without regard to where strings end.
+  (func $markContaining (export "markContaining")
+    (param $text i32) (param $offsets i32) (param $row i32) (param $endRow i32) (param $bits i32) (param $literal i32)
+    (param $length i32)
+    (local $at i32) (local $end i32) (local $middle i32) (local $last i32) (local $found i32) (local $after i32) (local $byte i32)
+    (local $firsts v128) (local $middles v128) (local $lasts v128)
+    (local $firstMasks v128) (local $middleMasks v128) (local $lastMasks v128)
+    (local.set $middle (i32.shr_u (local.get $length) (i32.const 1)))
+    (local.set $last (i32.sub (local.get $length) (i32.const 1)))
+    (local.set $firsts (v128.load8_splat (local.get $literal)))
+    (local.set $middles (v128.load8_splat (i32.add (local.get $literal) (local.get $middle))))
+    (local.set $lasts (v128.load8_splat (i32.add (local.get $literal) (local.get $last))))
+    (local.set $firstMasks (v128.load8_splat offset=32 (local.get $literal)))
+    (local.set $middleMasks (v128.load8_splat offset=32 (i32.add (local.get $literal) (local.get $middle))))
+    (local.set $lastMasks (v128.load8_splat offset=32 (i32.add (local.get $literal) (local.get $last))))
+    (local.set $end (i32.add (local.get $text) (i32.load (i32.add (local.get $offsets) (i32.shl (local.get $endRow) (i32.const 2))))))
+    (local.set $offsets (i32.add (local.get $offsets) (i32.shl (local.get $row) (i32.const 2))))
+    (local.set $at (i32.add (local.get $text) (i32.load (local.get $offsets))))
+    (loop $candidates
+      (block $hasCandidate
+        (loop $sixteens
+          (if (i32.ge_u (local.get $at) (local.get $end)) (then (return)))
+          (local.set $found
+            (i8x16.bitmask
+              (v128.and
+                (i8x16.eq (v128.or (v128.load (local.get $at)) (local.get $firstMasks)) (local.get $firsts))
+                (v128.and
+                  (i8x16.eq
+                    (v128.or (v128.load (i32.add (local.get $at) (local.get $middle))) (local.get $middleMasks))
+                    (local.get $middles))
+                  (i8x16.eq
+                    (v128.or (v128.load (i32.add (local.get $at) (local.get $last))) (local.get $lastMasks))
+                    (local.get $lasts))))))
+          (br_if $hasCandidate (local.get $found))
+          (local.set $at (i32.add (local.get $at) (i32.const 16)))
+          (br $sixteens)))
+      (local.set $at (i32.add (local.get $at) (i32.ctz (local.get $found))))
+      (if (i32.ge_u (local.get $at) (local.get $end)) (then (return)))
+      (if
+        (i8x16.all_true
+          (v128.and
+            (i8x16.eq (v128.or (v128.load (local.get $at)) (v128.load offset=32 (local.get $literal))) (v128.load (local.get $literal)))
+            (i8x16.eq
+              (v128.or (v128.load offset=16 (local.get $at)) (v128.load offset=48 (local.get $literal)))
+              (v128.load offset=16 (local.get $literal)))))
+        (then
+          ;; Go on to the string in which the occurrence begins.
+          (block $reached
+            (loop $rows
+              (local.set $after (i32.add (local.get $text) (i32.load offset=4 (local.get $offsets))))
+              (br_if $reached (i32.gt_u (local.get $after) (local.get $at)))
+              (local.set $offsets (i32.add (local.get $offsets) (i32.const 4)))
+              (local.set $row (i32.add (local.get $row) (i32.const 1)))
+              (br $rows)))
+          (if (i32.le_u (i32.add (local.get $at) (local.get $length)) (local.get $after))
+            (then
+              (local.set $byte (i32.add (local.get $bits) (i32.shr_u (local.get $row) (i32.const 3))))
+              (i32.store8 (local.get $byte)
+                (i32.or (i32.load8_u (local.get $byte)) (i32.shl (i32.const 1) (i32.and (local.get $row) (i32.const 7)))))))
+          ;; Either way, a later occurrence in this string would change nothing.
+          (local.set $at (local.get $after)))
+        (else (local.set $at (i32.add (local.get $at) (i32.const 1)))))
+      (br $candidates))))

@@ -16,7 +16,6 @@ export type {
   LatestRows,
   RunBatch,
   ScanBlock,
-  TextTest,
   ValueRange,
 } from '@tdnode/common';
 

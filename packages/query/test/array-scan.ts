@@ -1,5 +1,6 @@
 import { isStringType, isUnsignedType } from '@tdnode/common';
-import type { Column, SqlType, TagValue, Vector } from '@tdnode/common';
+import type { CodedColumn, Column, SqlType, TagValue, Vector } from '@tdnode/common';
+import { ownChunk } from '@tdnode/kernels';
 import type {
   BlockCursor,
   ColumnStats,
@@ -35,6 +36,11 @@ export interface ArrayScanOptions {
   readonly blockRows: number;
   readonly hasStats: boolean;
   readonly hasNewestRow: boolean;
+  /**
+   * The dictionaries that blocks offer for all columns. One of a `block` has some values twice and
+   * those of the next rows too. That of the `scan` is one object for all blocks of all tables.
+   */
+  readonly dictionaries?: 'block' | 'scan' | undefined;
 }
 
 /**
@@ -44,12 +50,15 @@ export interface ArrayScanOptions {
 export class ArrayScan implements Scan {
   readonly #tables: readonly ArrayTable[];
   readonly #options: ArrayScanOptions;
+  readonly #shared = new Map<number, Dictionary>();
   openCursors = 0;
   blocksRead = 0;
 
   constructor(tables: readonly ArrayTable[], options: ArrayScanOptions) {
     this.#tables = tables;
     this.#options = options;
+    // Starts the kernels, as a store does.
+    ownChunk();
   }
 
   table(uid: number): ScanTable | undefined {
@@ -82,13 +91,39 @@ export class ArrayScan implements Scan {
         const block = blocks.shift();
         if (block === undefined) return undefined;
         this.blocksRead++;
-        return scanBlock(source, block, spec.colIds, this.#options.hasStats);
+        const plain = scanBlock(source, block, spec.colIds, this.#options.hasStats);
+        if (this.#options.dictionaries === undefined) return plain;
+        const coded: CodedColumn[] = [];
+        return {
+          ...plain,
+          coded: (i) => (coded[i] ??= this.#coded(source, block, spec.colIds[i]!)),
+        };
       },
       close: () => {
         if (isOpen) this.openCursors--;
         isOpen = false;
       },
     };
+  }
+
+  #coded(table: ArrayTable, rows: readonly ArrayRow[], colId: number): CodedColumn {
+    const { type } = table.columns.find((column) => column.colId === colId)!;
+    const own = valuesOf(table, rows, colId);
+    let dictionary: Dictionary;
+    if (this.#options.dictionaries === 'block') {
+      const after = table.rows.indexOf(rows.at(-1)!) + 1;
+      const unused = valuesOf(table, table.rows.slice(after, after + UNUSED_ROWS), colId);
+      dictionary = dictionaryOf(type, [...distinct([...unused, ...own]), own[0]!]);
+    } else {
+      const all = (): TagValue[] => this.#tables.flatMap((one) => valuesOf(one, one.rows, colId));
+      dictionary = this.#shared.get(colId) ?? dictionaryOf(type, distinct(all()));
+      this.#shared.set(colId, dictionary);
+    }
+    const { values, keys } = dictionary;
+    const codes = Int32Array.from(own, (value, row) =>
+      row % 2 === 0 ? keys.indexOf(keyOf(value)) : keys.lastIndexOf(keyOf(value)),
+    );
+    return { kind: 'coded', values, size: keys.length, codes };
   }
 
   countRows(): undefined {
@@ -117,6 +152,27 @@ export class ArrayScan implements Scan {
         ),
     };
   }
+}
+
+/** The rows after a block whose values its dictionary has too. */
+const UNUSED_ROWS = 3;
+
+interface Dictionary {
+  readonly values: Vector;
+  /** The `keyOf` each value. */
+  readonly keys: readonly string[];
+}
+
+function keyOf(value: TagValue): string {
+  return Object.is(value, -0) ? '-0' : String(value);
+}
+
+function distinct(values: readonly TagValue[]): TagValue[] {
+  return [...new Map(values.map((value) => [keyOf(value), value])).values()];
+}
+
+function dictionaryOf(type: SqlType, values: readonly TagValue[]): Dictionary {
+  return { values: makeVector(type, values), keys: values.map(keyOf) };
 }
 
 function* latestOf(
@@ -164,13 +220,14 @@ function scanBlock(
   };
 }
 
-function columnOf(table: ArrayTable, rows: readonly ArrayRow[], colId: number): Vector {
+function valuesOf(table: ArrayTable, rows: readonly ArrayRow[], colId: number): TagValue[] {
   const at = table.columns.findIndex((column) => column.colId === colId);
-  const type = table.columns[at]!.type;
-  return makeVector(
-    type,
-    rows.map((row) => row.values[at - 1] ?? null),
-  );
+  return rows.map((row) => row.values[at - 1] ?? null);
+}
+
+function columnOf(table: ArrayTable, rows: readonly ArrayRow[], colId: number): Vector {
+  const { type } = table.columns.find((column) => column.colId === colId)!;
+  return makeVector(type, valuesOf(table, rows, colId));
 }
 
 /** A vector of values of one type. */

@@ -11,6 +11,7 @@ import {
 import type { Precision, TagValue } from '@tdnode/common';
 import type { Argument, ArgumentType } from '../src/scalar/scalar-function.ts';
 import { findScalar } from '../src/scalar/table.ts';
+import { Temporaries } from '../src/scalar/temporaries.ts';
 import { makeVector } from './array-scan.ts';
 
 export type Plain = null | number | bigint | string;
@@ -64,20 +65,24 @@ export function call(
     const values = columns[i]?.map(encoded) ?? Array.from({ length: rows }, () => value!);
     return { type, vector: makeVector(type, [null, ...values]), constant: value };
   });
+  const temporaries = new Temporaries();
   const vector = definition.evaluate(operands, {
     ...result,
     from: 1,
     to: rows + 1,
     precision: context.precision ?? 'ms',
     zone: timeZone(context.zone ?? 'UTC'),
+    temporaries,
     compiled: (make) => make(),
     compiledPattern: (compile) => compile(new Account().claim()),
     fail(_, failure) {
       throw failure();
     },
   });
+  const kept = temporaries.keep(vector, rows + 1);
+  temporaries.release();
   return Array.from({ length: rows }, (_, i) => {
-    const value = vectorValue(vector, i + 1);
+    const value = vectorValue(kept, i + 1);
     if (value instanceof Uint8Array) return new TextDecoder().decode(value);
     return typeof value === 'bigint' && Number.isSafeInteger(Number(value)) ? Number(value) : value;
   });

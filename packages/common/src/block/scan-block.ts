@@ -47,20 +47,10 @@ export interface ScanBlock {
   coded?(i: number): CodedColumn | undefined;
   /**
    * Tests numeric column `colIds[i]` against the inclusive `range` without decoding it: sets bit
-   * `row & 31` of `bits[row >> 5]` for rows in the range, and clears it for the others. Returns
-   * false if that is not cheaper than decoding.
+   * `row & 31` of `bits[row >> 5]` for rows in the range, and clears it for the others. Bits
+   * after the last row may have any value. Returns false if that is not cheaper than decoding.
    */
   test?(i: number, range: ValueRange, bits: Int32Array): boolean;
-  /**
-   * Returns true only if no row of column `colIds[i]` equals `text`. It searches the encoded bytes,
-   * which is faster than comparing values.
-   */
-  lacks?(i: number, text: Uint8Array): boolean;
-  /**
-   * Sets `mask[row]` to 1 for rows whose string in column `colIds[i]` passes `isWanted`, and to 0
-   * for the others and NULL. Returns false if that is not cheaper than decoding.
-   */
-  mark?(i: number, isWanted: TextTest, mask: Uint8Array): boolean;
   /**
    * Sums column `colIds[i]`, which must have only non-NULL integers: `into[k]` gets the sum of rows
    * `[bounds[k], bounds[k + 1])`, for each k below `count`. Returns false if that is not possible

@@ -55,6 +55,40 @@ export function withWrittenEscapes(text: string): string {
   return text.replaceAll(LITERAL_PERCENT, '\\%').replaceAll(LITERAL_UNDERSCORE, '\\_');
 }
 
+/** Bytes that every text which matches a pattern has, apart from their case. */
+export interface LikeLiteral {
+  readonly bytes: Uint8Array;
+  /** Whether the pattern begins with them, and whether it ends with them. */
+  readonly isAtStart: boolean;
+  readonly isAtEnd: boolean;
+  /** Whether the rest of the pattern is only `%`. */
+  readonly isOnly: boolean;
+}
+
+/** The longest run of bytes in a pattern that has no wildcard, not even an escaped one. It may be empty. */
+export function likeLiteralOf(pattern: Uint8Array): LikeLiteral {
+  countWork(pattern.length >> 2);
+  let from = 0;
+  let to = 0;
+  let percents = 0;
+  for (let start = 0, p = 0; p < pattern.length; p++) {
+    const byte = pattern[p]!;
+    if (byte === PERCENT) percents++;
+    if (byte === PERCENT || byte === UNDERSCORE) start = p + 1;
+    else if (byte === 0xef && escapedWildcardAt(pattern, p) >= 0) start = p + LITERAL_BYTES;
+    else if (p + 1 - start > to - from) {
+      from = start;
+      to = p + 1;
+    }
+  }
+  return {
+    bytes: pattern.subarray(from, to),
+    isAtStart: from === 0,
+    isAtEnd: to === pattern.length,
+    isOnly: to - from + percents === pattern.length,
+  };
+}
+
 /** Text to be matched: `bytes[from, to)`. */
 export interface LikeText {
   readonly bytes: Uint8Array;

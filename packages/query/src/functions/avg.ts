@@ -1,11 +1,11 @@
 /** `avg(column)`: sum in doubles and count. */
 import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
-import { Reduction, reduceRanges, sumDense } from '@tdnode/kernels';
+import { Reduction, reduceRanges, sumDense, sumKnown } from '@tdnode/kernels';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { grown } from './aggregator.ts';
 import type { Aggregator, FunctionDefinition, RowRange, SlotRanges } from './aggregator.ts';
-import { asNumbers, countValues, sumNumbers } from './ranges.ts';
+import { asNumbers } from './ranges.ts';
 import { NO_DOUBLES, newDoubles } from './short-arrays.ts';
 import { isNumeric } from './types.ts';
 import { STORED_AVERAGE } from './stored-states.ts';
@@ -22,9 +22,9 @@ class Average implements Aggregator {
   add(slot: number, input: Vector, range: RowRange): void {
     const { from, to } = range;
     const data = asNumbers(input, from, to);
-    const dense = input.nullCount === 0;
-    this.#sums[slot]! += dense ? sumDense(data, from, to) : sumNumbers(data, from, to);
-    this.#counts[slot]! += dense ? to - from : countValues(input, from, to);
+    if (input.nullCount === 0) return this.addSum(slot, sumDense(data, from, to), to - from);
+    const { sum, count } = sumKnown(data, from, to);
+    this.addSum(slot, sum, count);
   }
 
   addRanges(input: Vector, ranges: SlotRanges): boolean {

@@ -1,10 +1,9 @@
 import { f64Vector, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import { Reduction, reduceRanges, sumDense } from '@tdnode/kernels';
+import { Reduction, reduceRanges, sumDense, sumKnown } from '@tdnode/kernels';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { grown, type Aggregator, type RowRange, type SlotRanges } from './aggregator.ts';
 import { isNull } from './cells.ts';
-import { countValues, sumNumbers } from './ranges.ts';
 import { NO_DOUBLES } from './short-arrays.ts';
 
 /**
@@ -29,8 +28,9 @@ export class FloatSum implements Aggregator {
   add(slot: number, input: Vector, range: RowRange): void {
     const { from, to } = range;
     if (input.kind !== 'f64') return;
-    if (input.nullCount === 0) this.#plus(slot, sumDense(input.data, from, to));
-    else if (countValues(input, from, to) > 0) this.#plus(slot, sumNumbers(input.data, from, to));
+    if (input.nullCount === 0) return this.#plus(slot, sumDense(input.data, from, to));
+    const { sum, count } = sumKnown(input.data, from, to);
+    if (count > 0) this.#plus(slot, sum);
   }
 
   addRanges(input: Vector, ranges: SlotRanges): boolean {

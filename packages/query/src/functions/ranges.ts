@@ -1,7 +1,7 @@
 /** Hot loops over rows `[from, to)` of one vector, shared by several functions. */
 import { isNullString } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
-import { maxNumber, minNumber } from '@tdnode/kernels';
+import { maxNumber, minNumber, sumKnown } from '@tdnode/kernels';
 import { wideValue } from './cells.ts';
 
 /** Counts the rows that are not NULL. */
@@ -9,7 +9,7 @@ export function countValues(vector: Vector, from: number, to: number): number {
   if (vector.nullCount === 0) return to - from;
   switch (vector.kind) {
     case 'f64':
-      return countNumbers(vector.data, from, to);
+      return sumKnown(vector.data, from, to).count;
     case 'i64': {
       const empty = vector.unsigned ? -1n : -(2n ** 63n);
       let count = 0;
@@ -25,23 +25,9 @@ export function countValues(vector: Vector, from: number, to: number): number {
   }
 }
 
-function countNumbers(data: Float64Array, from: number, to: number): number {
-  let count = 0;
-  for (let i = from; i < to; i++) {
-    const value = data[i]!;
-    if (value === value) count++;
-  }
-  return count;
-}
-
 /** Sum in doubles; NULL is skipped. */
 export function sumNumbers(data: Float64Array, from: number, to: number): number {
-  let sum = 0;
-  for (let i = from; i < to; i++) {
-    const value = data[i]!;
-    if (value === value) sum += value;
-  }
-  return sum;
+  return sumKnown(data, from, to).sum;
 }
 
 /** A numeric vector's values as doubles. An f64 vector's array is returned without a copy. */

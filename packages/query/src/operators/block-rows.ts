@@ -1,7 +1,8 @@
 import type { Condition, ScanPart } from '@tdnode/contracts';
 import { lowerBound, upperBound } from '../functions/ranges.ts';
 import type { ScanBlock } from '../scan.ts';
-import { RowFilter, isTextMissing, judgeBlock } from './filter.ts';
+import { RowFilter } from './filter.ts';
+import { judgeBlock } from './judge-block.ts';
 
 /** The selected rows: `[from, to)` of the block, or `selection[0, count)`. */
 export interface SelectedRows {
@@ -70,7 +71,7 @@ export class BlockRowsFinder {
     if (verdict === 'all') return rows;
     const before = rows.count;
     rows.units += before * this.#tests;
-    if (verdict === 'none' || isTextMissing(this.#condition, block)) rows.count = 0;
+    if (verdict === 'none') rows.count = 0;
     else if (this.#countsOnly) rows.count = this.#filter.count(block, rows.from, rows.to);
     else rows.count = this.#filter.select(block, rows.from, rows.to);
     if (rows.count === before) return rows;

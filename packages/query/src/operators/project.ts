@@ -4,6 +4,7 @@ import {
   batchRows,
   encodeBatch,
   isStringType,
+  type CodedColumn,
   type TagValue,
   type Vector,
 } from '@tdnode/common';
@@ -11,7 +12,8 @@ import type { RowOutput, ScanColumn } from '@tdnode/contracts';
 import { valueOfTable as computedOfTable } from '../scalar/evaluate.ts';
 import type { ScanBlock, ScanTable } from '../scan.ts';
 import { ColumnBuilder } from '../column-builder.ts';
-import { TEXT_ROWS } from '../tuning/thresholds.ts';
+import { shortDictionaryOf } from './codes.ts';
+import { ROWS_PER_PICKED_STRING, TEXT_ROWS } from '../tuning/thresholds.ts';
 
 const encoder = new TextEncoder();
 
@@ -21,6 +23,9 @@ export interface BlockRows {
   readonly from: number;
   readonly to: number;
 }
+
+/** A block's column for each output; undefined for one that is the same for all rows of a table. */
+export type BlockColumns = readonly (Vector | CodedColumn | undefined)[];
 
 /** Type of an output of a rows fragment. */
 export function outputType(output: RowOutput, columns: readonly ScanColumn[]): SqlType {
@@ -54,6 +59,7 @@ function constantBytes(outputs: readonly RowOutput[]): number {
  */
 export class Projector {
   readonly #outputs: readonly RowOutput[];
+  readonly #types: readonly SqlType[];
   readonly #builders: readonly ColumnBuilder[];
   /** The builders of string columns, whose size can end a batch early. */
   readonly #texts: readonly ColumnBuilder[];
@@ -67,6 +73,7 @@ export class Projector {
     const rows = batchRows(outputs.length, constantBytes(outputs));
     this.#capacity = rows;
     const types = outputs.map((output) => outputType(output, columns));
+    this.#types = types;
     this.#builders = types.map((type) => new ColumnBuilder(rows, type));
     this.#texts = this.#builders.filter((_, i) => isStringType(types[i]!));
   }
@@ -93,22 +100,27 @@ export class Projector {
     return values;
   }
 
-  /** The decoded vectors of the outputs that come from a block. */
-  vectorsOf(block: ScanBlock): readonly (Vector | undefined)[] {
-    return this.#outputs.map((output) => vectorOfBlock(output, block));
+  /**
+   * The columns of the outputs that come from a block, of which `count` rows will be appended. If
+   * those are few, strings are not decoded for the others.
+   */
+  vectorsOf(block: ScanBlock, count = block.rows): BlockColumns {
+    const areFew = count * ROWS_PER_PICKED_STRING.value <= block.rows;
+    return this.#outputs.map((output, i) => {
+      const isPicked = areFew && output.kind === 'column' && isStringType(this.#types[i]!);
+      const coded = isPicked ? shortDictionaryOf(block, output.index) : undefined;
+      return coded ?? vectorOfBlock(output, block);
+    });
   }
 
   /** Appends at most `remainingCapacity` rows of a block. */
-  append(
-    rows: BlockRows,
-    vectors: readonly (Vector | undefined)[],
-    values: readonly TagValue[],
-  ): void {
+  append(rows: BlockRows, vectors: BlockColumns, values: readonly TagValue[]): void {
     const { selection, from, to } = rows;
     for (let i = 0; i < this.#builders.length; i++) {
       const builder = this.#builders[i]!;
       const vector = vectors[i];
       if (vector === undefined) builder.appendValue(values[i]!, to - from);
+      else if (vector.kind === 'coded') appendCoded(builder, vector, rows);
       else if (selection === undefined) builder.appendRange(vector, from, to);
       else builder.appendSelected(vector, selection, from, to);
     }
@@ -127,6 +139,15 @@ export class Projector {
     this.#rows = 0;
     return bytes;
   }
+}
+
+function appendCoded(
+  builder: ColumnBuilder,
+  { values, codes }: CodedColumn,
+  { selection, from, to }: BlockRows,
+): void {
+  for (let i = from; i < to; i++)
+    builder.appendRow(values, codes[selection === undefined ? i : selection[i]!]!);
 }
 
 /** The value of an output that is the same for all rows of a table. */

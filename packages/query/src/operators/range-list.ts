@@ -1,4 +1,6 @@
+import type { RowBits } from '@tdnode/kernels';
 import { lowerBound } from '../functions/ranges.ts';
+import { clearRows } from './row-bits.ts';
 
 /** Both ends are included. */
 export interface ClosedRange {
@@ -30,18 +32,17 @@ export class RangeList {
     this.#highs = Float64Array.from(all, ({ high }) => high);
   }
 
-  /**
-   * Sets `mask` to 1 for the rows in a range, and to 0 for the others. Ascending values, such as
-   * times, rarely need a search.
-   */
-  mark(data: Float64Array, mask: Uint8Array, from: number, to: number): void {
+  /** Marks the rows in a range. Ascending values, such as times, rarely need a search. */
+  mark(data: Float64Array, rows: RowBits): void {
+    const { bits, from, to } = rows;
+    clearRows(rows);
     const highs = this.#highs;
     for (let row = from; row < to;) {
       const first = data[row]!;
       const at = lowerBound(highs, first, 0, highs.length - 1);
       const low = this.#lows[at]!;
       const high = highs[at]!;
-      do mask[row] = +(data[row]! >= low);
+      do bits[row >> 5]! |= +(data[row]! >= low) << row;
       while (++row < to && data[row]! >= first && data[row]! <= high);
     }
   }

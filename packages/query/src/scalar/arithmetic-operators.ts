@@ -3,9 +3,10 @@
  * plus or minus a duration is a timestamp, and the difference of two timestamps is a duration in
  * ticks.
  */
-import { SqlType } from '@tdnode/common';
-import { asNumbers } from '../functions/ranges.ts';
-import { loops } from './arithmetic.ts';
+import { SqlType, f64Vector } from '@tdnode/common';
+import { Operation, calculate } from '@tdnode/kernels';
+import { applyOperator, type ArithmeticOperator } from './arithmetic.ts';
+import { newTarget, numbersOf } from './numbers.ts';
 import type { ScalarFunction, ValueType } from './scalar-function.ts';
 import { OPERATOR_SHAPES } from './shape-arithmetic.ts';
 import { combineIntegers } from './times.ts';
@@ -33,7 +34,7 @@ function resultOf(op: string, [a, b]: readonly ValueType[]): ValueType | undefin
   return areTimes[1] && isNumber(left) && op === '+' ? TIMESTAMP : undefined;
 }
 
-function operator(op: '+' | '-' | '*' | '/' | '%', trend: ScalarFunction['trend']): ScalarFunction {
+function operator(op: ArithmeticOperator, trend: ScalarFunction['trend']): ScalarFunction {
   return {
     name: op,
     arity: [2, 2],
@@ -42,22 +43,21 @@ function operator(op: '+' | '-' | '*' | '/' | '%', trend: ScalarFunction['trend'
     trend,
     overTime: OPERATOR_SHAPES[op],
     neverFails: true,
+    isVectorized: op !== '%',
     result: (args) => resultOf(op, args),
     evaluate([a, b], evaluation) {
-      const { from, to, type } = evaluation;
-      if (type !== SqlType.DOUBLE) {
+      if (evaluation.type !== SqlType.DOUBLE) {
         return combineIntegers(a!.vector, b!.vector, evaluation, {
           numbers: (x, y) => Math.trunc(op === '+' ? x + y : x - y),
           wide: (x, y) => saturated(op === '+' ? x + y : x - y),
         });
       }
-      const data = new Float64Array(to);
-      loops[op](asNumbers(a!.vector, from, to), asNumbers(b!.vector, from, to), data, from);
-      for (let i = from; i < to; i++) {
-        const value = data[i]!;
-        if (value - value !== 0) data[i] = NaN;
-      }
-      return { kind: 'f64', data, nullCount: -1 };
+      const target = newTarget(evaluation);
+      const left = numbersOf(a!, evaluation);
+      const right = numbersOf(b!, evaluation);
+      // An overflow, or a division by 0, is NULL.
+      applyOperator(op, left, right, target, Number.MAX_VALUE);
+      return f64Vector(target.out);
     },
   };
 }
@@ -69,12 +69,12 @@ const negative: ScalarFunction = {
   strictIn: 'all',
   trend: 'monotonic',
   neverFails: true,
+  isVectorized: true,
   result: ([x]) => (isNumber(x!) && !isNullLiteral(x!) ? DOUBLE : undefined),
-  evaluate([x], { from, to }) {
-    const numbers = asNumbers(x!.vector, from, to);
-    const data = new Float64Array(to);
-    for (let i = from; i < to; i++) data[i] = 0 - numbers[i]!;
-    return { kind: 'f64', data, nullCount: -1 };
+  evaluate([x], evaluation) {
+    const target = newTarget(evaluation);
+    calculate(Operation.SUBTRACT, 0, numbersOf(x!, evaluation), target, Infinity);
+    return f64Vector(target.out);
   },
 };
 

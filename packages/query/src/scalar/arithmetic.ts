@@ -1,27 +1,35 @@
-/** Vectorized `+ - * / %` on doubles. NULL is NaN, and so is the result of a division by 0. */
+/** `+ - * / %` on doubles, with NaN as NULL. */
+import { Operation, calculate, type Numbers, type Target } from '@tdnode/kernels';
 
-type Loop = (left: Float64Array, right: Float64Array, result: Float64Array, from: number) => void;
+export type ArithmeticOperator = '+' | '-' | '*' | '/' | '%';
 
-/** One loop per operator, over the rows from `from` to the end of `result`. */
-export const loops: { readonly [op: string]: Loop } & {
-  readonly [op in '+' | '-' | '*' | '/' | '%']: Loop;
-} = {
-  '+'(left, right, result, from) {
-    for (let i = from; i < result.length; i++) result[i] = left[i]! + right[i]!;
-  },
-  '-'(left, right, result, from) {
-    for (let i = from; i < result.length; i++) result[i] = left[i]! - right[i]!;
-  },
-  '*'(left, right, result, from) {
-    for (let i = from; i < result.length; i++) result[i] = left[i]! * right[i]!;
-  },
-  '/'(left, right, result, from) {
-    for (let i = from; i < result.length; i++) {
-      const divisor = right[i]!;
-      result[i] = divisor === 0 ? NaN : left[i]! / divisor;
-    }
-  },
-  '%'(left, right, result, from) {
-    for (let i = from; i < result.length; i++) result[i] = left[i]! % right[i]!;
-  },
-};
+const OPERATIONS = {
+  '+': Operation.ADD,
+  '-': Operation.SUBTRACT,
+  '*': Operation.MULTIPLY,
+  '/': Operation.DIVIDE,
+} as const;
+
+/**
+ * Applies an operator to each row. A result whose size exceeds `limit` becomes NaN; returns whether
+ * any did. A remainder is no larger than its dividend, and is not checked.
+ */
+export function applyOperator(
+  op: ArithmeticOperator,
+  left: Numbers,
+  right: Numbers,
+  target: Target,
+  limit: number,
+): boolean {
+  if (op !== '%') return calculate(OPERATIONS[op], left, right, target, limit);
+  const { out, from, to } = target;
+  for (let i = from; i < to; i++) {
+    const dividend = typeof left === 'number' ? left : left[i]!;
+    const divisor = typeof right === 'number' ? right : right[i]!;
+    const remainder = dividend % divisor;
+    // Every NULL gets the same bits.
+    if (remainder === remainder) out[i] = remainder;
+    else out[i] = NaN;
+  }
+  return false;
+}

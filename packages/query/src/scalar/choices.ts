@@ -1,9 +1,17 @@
 /** `case`: the result of the first condition that is true. */
 import type { Vector } from '@tdnode/common';
-import { invalidOperation, isFloatType, isNullString, isStringType } from '@tdnode/common';
+import {
+  f64Vector,
+  invalidOperation,
+  isFloatType,
+  isNullString,
+  isStringType,
+} from '@tdnode/common';
+import { blend, type Numbers } from '@tdnode/kernels';
 import { valueOf } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import { ColumnBuilder } from '../column-builder.ts';
+import { exactNumbersOf, newTarget, numbersOf } from './numbers.ts';
 import type {
   Argument,
   Evaluation,
@@ -29,6 +37,7 @@ export const choose: ScalarFunction = {
   trend: 'none',
   neverFails: (args) => !areMixedIntegers(resultsOf(args)),
   failureAt: failureOfChoice,
+  isVectorized: true,
   result(args) {
     const conditions = args.filter((_, i) => i % 2 === 0 && i < args.length - 1);
     if (!conditions.every((condition) => isBool(condition) || isNumber(condition)))
@@ -36,8 +45,11 @@ export const choose: ScalarFunction = {
     return commonType(resultsOf(args));
   },
   evaluate(args, evaluation) {
-    const { from, to } = evaluation;
+    const { from, to, type } = evaluation;
     const results = resultsOf(args);
+    const numbers = isStringType(type) ? undefined : results.map(exactNumbersOf);
+    if (numbers?.every((one) => one !== undefined) === true)
+      return chooseNumbers(args, numbers, evaluation);
     const chosen = new Uint32Array(to).fill(results.length - 1);
     // In reverse order, so that the first true condition wins.
     for (let c = results.length - 2; c >= 0; c--) {
@@ -55,6 +67,22 @@ export const choose: ScalarFunction = {
     );
   },
 };
+
+/** `case` with results that are all doubles. */
+function chooseNumbers(
+  args: readonly Argument[],
+  results: readonly Numbers[],
+  evaluation: Evaluation,
+): Vector {
+  const target = newTarget(evaluation);
+  let otherwise = results.at(-1)!;
+  // In reverse order, so that the first true condition wins.
+  for (let c = results.length - 2; c >= 0; c--) {
+    blend(numbersOf(args[c * 2]!, evaluation), results[c]!, otherwise, target);
+    otherwise = target.out;
+  }
+  return f64Vector(target.out);
+}
 
 /** Whether a condition is true in a row. */
 export function holdsAt({ vector }: Argument, row: number): boolean {
@@ -84,7 +112,7 @@ export function pick(
   if (isStringType(type)) return pickTexts(vectors, chosen, from);
   // The inputs of a DOUBLE result may mix 64-bit integers and fractions.
   if (isFloatType(type) || vectors.every((vector) => vector.kind === 'f64'))
-    return pickNumbers(vectors, chosen, from);
+    return pickNumbers(vectors, chosen, evaluation);
   const builder = new ColumnBuilder(to, type);
   builder.appendValue(null, from);
   for (let i = from; i < to; i++) builder.appendRow(vectors[chosen[i]!]!, i);
@@ -127,9 +155,13 @@ function resultsOf<T extends Argument | ValueType>(args: readonly T[]): T[] {
   return args.filter((_, i) => i % 2 === 1 || i === args.length - 1);
 }
 
-function pickNumbers(vectors: readonly Vector[], chosen: Uint32Array, from: number): Vector {
-  const numbers = vectors.map((vector) => asNumbers(vector, from, chosen.length));
-  const data = new Float64Array(chosen.length);
-  for (let i = from; i < data.length; i++) data[i] = numbers[chosen[i]!]![i]!;
-  return { kind: 'f64', data, nullCount: -1 };
+function pickNumbers(
+  vectors: readonly Vector[],
+  chosen: Uint32Array,
+  { from, to, temporaries }: Evaluation,
+): Vector {
+  const numbers = vectors.map((vector) => asNumbers(vector, from, to));
+  const data = temporaries.take(to);
+  for (let i = from; i < to; i++) data[i] = numbers[chosen[i]!]![i]!;
+  return f64Vector(data);
 }

@@ -3,29 +3,29 @@
  * `not`. Their result is 1, 0 or NULL.
  */
 import type { Vector } from '@tdnode/common';
-import { isNullString, matchesLike } from '@tdnode/common';
+import { isNullString } from '@tdnode/common';
+import { compare, connect, type Outcomes } from '@tdnode/kernels';
 import { isNull, valueOf, wideValue } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import { holdsAt } from './choices.ts';
+import { exactNumbersOf, newTarget, numbersOf } from './numbers.ts';
 import { Pattern } from './pattern.ts';
-import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
+import type { Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
+import { markEqual, markLike, truthsOf } from './text-search.ts';
 import { BOOL, isBool, isNullLiteral, isNumber, isText, isTime } from './value-types.ts';
 
 function flags(data: Float64Array): Vector {
   return { kind: 'f64', data, nullCount: -1 };
 }
 
-/**
- * Each comparison's result if the left side is less, equal or greater, or if either side is NULL.
- */
-const RESULTS: { readonly [op: string]: readonly [number, number, number, number] } = {
-  '=': [0, 1, 0, NaN],
-  '<>': [1, 0, 1, NaN],
-  '<': [1, 0, 0, NaN],
-  '<=': [1, 1, 0, NaN],
-  '>': [0, 0, 1, NaN],
-  '>=': [0, 1, 1, NaN],
-};
+const OUTCOMES = {
+  '=': { less: 0, equal: 1, greater: 0 },
+  '<>': { less: 1, equal: 0, greater: 1 },
+  '<': { less: 1, equal: 0, greater: 0 },
+  '<=': { less: 1, equal: 1, greater: 0 },
+  '>': { less: 0, equal: 0, greater: 1 },
+  '>=': { less: 0, equal: 1, greater: 1 },
+} as const satisfies Record<string, Outcomes>;
 
 function areComparable([a, b]: readonly ValueType[]): boolean {
   const [left, right] = [a!, b!];
@@ -35,8 +35,11 @@ function areComparable([a, b]: readonly ValueType[]): boolean {
   return (isNumber(left) || isBool(left)) && (isNumber(right) || isBool(right));
 }
 
-function comparison(op: string): ScalarFunction {
-  const results = Float64Array.from(RESULTS[op]!);
+function comparison(op: string, outcomes: Outcomes): ScalarFunction {
+  const { less, equal, greater } = outcomes;
+  /** By the result of `orderOf`. */
+  const results = Float64Array.of(less, equal, greater, NaN);
+  const isEquality = less === greater;
   return {
     name: op,
     arity: [2, 2],
@@ -44,29 +47,26 @@ function comparison(op: string): ScalarFunction {
     strictIn: 'all',
     trend: 'none',
     neverFails: true,
+    isVectorized: true,
     result: (args) => (areComparable(args) ? BOOL : undefined),
-    evaluate([a, b], { from, to }) {
-      const [left, right] = [a!.vector, b!.vector];
-      const data = new Float64Array(to);
-      if (left.kind === 'f64' && right.kind === 'f64')
-        compareNumbers(left.data, right.data, results, { data, from });
-      else for (let i = from; i < to; i++) data[i] = results[orderOf(left, right, i)]!;
-      return flags(data);
+    evaluate([a, b], evaluation) {
+      const [subject, { constant }] = a!.constant === undefined ? [a!, b!] : [b!, a!];
+      if (isEquality && constant instanceof Uint8Array)
+        return truthsOf(subject.vector, evaluation, (strings, rows) =>
+          markEqual(strings, constant, equal === 0, rows),
+        );
+      const target = newTarget(evaluation);
+      const { out, from, to } = target;
+      const x = exactNumbersOf(a!);
+      const y = exactNumbersOf(b!);
+      if (x !== undefined && y !== undefined) compare(outcomes, x, y, target);
+      else {
+        const [left, right] = [a!.vector, b!.vector];
+        for (let i = from; i < to; i++) out[i] = results[orderOf(left, right, i)]!;
+      }
+      return flags(out);
     },
   };
-}
-
-function compareNumbers(
-  left: Float64Array,
-  right: Float64Array,
-  results: Float64Array,
-  { data, from }: { readonly data: Float64Array; readonly from: number },
-): void {
-  for (let i = from; i < data.length; i++) {
-    const x = left[i]!;
-    const y = right[i]!;
-    data[i] = results[x < y ? 0 : x === y ? 1 : x > y ? 2 : 3]!;
-  }
 }
 
 /** 0, 1, 2: less, equal, greater; 3: one is NULL. Integers are compared exactly. */
@@ -95,7 +95,6 @@ export function orderOf(left: Vector, right: Vector, row: number): number {
  * first, an operand is needed only if the other does not settle whether a filter keeps the row.
  */
 function junction(name: 'and' | 'or'): ScalarFunction {
-  const decisive = name === 'and' ? 0 : 1;
   return {
     name,
     arity: [2, 2],
@@ -103,6 +102,7 @@ function junction(name: 'and' | 'or'): ScalarFunction {
     strictIn: 'none',
     trend: 'none',
     neverFails: true,
+    isVectorized: true,
     failureAt(args, row) {
       const left = args[0]!.failures?.[row];
       const right = args[1]!.failures?.[row];
@@ -111,23 +111,12 @@ function junction(name: 'and' | 'or'): ScalarFunction {
       return isSettled ? undefined : (left ?? right);
     },
     result: (args) => (args.every((arg) => isBool(arg) || isNumber(arg)) ? BOOL : undefined),
-    evaluate([a, b], { from, to }) {
-      const left = asNumbers(a!.vector, from, to);
-      const right = asNumbers(b!.vector, from, to);
-      const data = new Float64Array(to);
-      for (let i = from; i < to; i++) {
-        const x = truth(left[i]!);
-        const y = truth(right[i]!);
-        if (x === decisive || y === decisive) data[i] = decisive;
-        else data[i] = x !== x || y !== y ? NaN : 1 - decisive;
-      }
-      return flags(data);
+    evaluate([a, b], evaluation) {
+      const target = newTarget(evaluation);
+      connect(name, numbersOf(a!, evaluation), numbersOf(b!, evaluation), target);
+      return flags(target.out);
     },
   };
-}
-
-function truth(value: number): number {
-  return value !== value ? NaN : value === 0 ? 0 : 1;
 }
 
 const not: ScalarFunction = {
@@ -137,12 +126,12 @@ const not: ScalarFunction = {
   strictIn: 'all',
   trend: 'none',
   neverFails: true,
+  isVectorized: true,
   result: ([a]) => (isBool(a!) || isNumber(a!) ? BOOL : undefined),
-  evaluate([a], { from, to }) {
-    const values = asNumbers(a!.vector, from, to);
-    const data = new Float64Array(to);
-    for (let i = from; i < to; i++) data[i] = 1 - truth(values[i]!);
-    return flags(data);
+  evaluate([a], evaluation) {
+    const target = newTarget(evaluation);
+    compare(OUTCOMES['='], numbersOf(a!, evaluation), 0, target);
+    return flags(target.out);
   },
 };
 
@@ -173,9 +162,10 @@ const isNullTest: ScalarFunction = {
   trend: 'none',
   neverFails: true,
   result: () => BOOL,
-  evaluate([a], { from, to }) {
-    const data = new Float64Array(to);
-    for (let i = from; i < to; i++) data[i] = isNull(a!.vector, i) ? 1 : 0;
+  evaluate([a], { from, to, temporaries }) {
+    const { vector } = a!;
+    const data = temporaries.take(to);
+    for (let i = from; i < to; i++) data[i] = isNull(vector, i) ? 1 : 0;
     return flags(data);
   },
 };
@@ -207,10 +197,15 @@ const isIn: ScalarFunction = {
   trend: 'none',
   neverFails: true,
   result: ([x, ...items]) => (items.every((item) => areComparable([x!, item])) ? BOOL : undefined),
-  evaluate([x, items], { from, to }) {
+  evaluate([x, items], { from, to, temporaries }) {
     const list = items!.list!;
     const { vector } = x!;
-    const data = new Float64Array(to).fill(NaN);
+    const data = temporaries.take(to);
+    if (vector.kind === 'str') {
+      list.testStrings(vector, from, to, data);
+      return flags(data);
+    }
+    data.fill(NaN, from, to);
     if (vector.kind === 'f64') {
       const numbers = vector.data;
       for (let i = from; i < to; i++) {
@@ -231,10 +226,7 @@ const isIn: ScalarFunction = {
 function patternOperator(
   name: string,
   role: 'wildcards' | 'regex',
-  matcherOf: (
-    pattern: Argument,
-    evaluation: Evaluation,
-  ) => (bytes: Uint8Array, start: number, end: number, row: number) => boolean,
+  truths: (strings: Vector, pattern: Uint8Array, evaluation: Evaluation) => Vector,
 ): ScalarFunction {
   return {
     name,
@@ -245,42 +237,41 @@ function patternOperator(
     neverFails: true,
     result: (args) => (args.every(isText) ? BOOL : undefined),
     evaluate([text, pattern], evaluation) {
-      const { from, to } = evaluation;
-      const { vector } = text!;
-      const data = new Float64Array(to).fill(NaN);
-      if (vector.kind !== 'str' || isNull(pattern!.vector, from)) return flags(data);
-      const isMatch = matcherOf(pattern!, evaluation);
-      for (let i = from; i < to; i++) {
-        if (isNullString(vector, i)) continue;
-        data[i] = isMatch(vector.bytes, vector.offsets[i]!, vector.offsets[i + 1]!, i) ? 1 : 0;
-      }
-      return flags(data);
+      const { from, to, temporaries } = evaluation;
+      const { constant } = pattern!;
+      if (constant instanceof Uint8Array) return truths(text!.vector, constant, evaluation);
+      if (isNull(pattern!.vector, from)) return flags(temporaries.take(to).fill(NaN, from, to));
+      return truths(text!.vector, EMPTY, evaluation);
     },
   };
 }
 
 const EMPTY = new Uint8Array(0);
 
-function bytesOf({ constant }: Argument): Uint8Array {
-  return constant instanceof Uint8Array ? constant : EMPTY;
-}
-
 function like(name: string, characters: boolean): ScalarFunction {
-  return patternOperator(name, 'wildcards', (pattern) => {
-    const bytes = bytesOf(pattern);
-    return (text, from, to) => matchesLike(bytes, { bytes: text, from, to }, characters);
-  });
+  return patternOperator(name, 'wildcards', (vector, pattern, evaluation) =>
+    truthsOf(vector, evaluation, (strings, rows) =>
+      markLike(strings, { pattern, characters }, rows),
+    ),
+  );
 }
 
-const match = patternOperator('match', 'regex', (pattern, { compiledPattern }) => {
+const match = patternOperator('match', 'regex', (vector, pattern, evaluation) => {
+  const { from, to, temporaries, compiledPattern } = evaluation;
+  const data = temporaries.take(to).fill(NaN, from, to);
+  if (vector.kind !== 'str') return flags(data);
   const machine = compiledPattern(
-    (memory) => new Pattern(new TextDecoder().decode(bytesOf(pattern)), memory),
+    (memory) => new Pattern(new TextDecoder().decode(pattern), memory),
   );
-  return (bytes, start, end) => machine.matches(bytes, start, end);
+  const { bytes, offsets } = vector;
+  for (let i = from; i < to; i++)
+    if (!isNullString(vector, i))
+      data[i] = machine.matches(bytes, offsets[i]!, offsets[i + 1]!) ? 1 : 0;
+  return flags(data);
 });
 
 export const comparisons: readonly ScalarFunction[] = [
-  ...Object.keys(RESULTS).map(comparison),
+  ...Object.entries(OUTCOMES).map(([op, outcomes]) => comparison(op, outcomes)),
   junction('and'),
   junction('or'),
   not,

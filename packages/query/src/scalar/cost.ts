@@ -2,8 +2,15 @@
  * Upper estimates of the work that programs do per row, in the units of `countWork`. They decide how
  * many rows are evaluated at a time, which bounds both the time slice and the computed vectors.
  */
-import { MAX_BATCH_ROWS, SqlType, isStringType, type Vector } from '@tdnode/common';
+import {
+  MAX_BATCH_ROWS,
+  SqlType,
+  isStringType,
+  type CodedColumn,
+  type Vector,
+} from '@tdnode/common';
 import type { Program } from '@tdnode/contracts';
+import type { ColumnPart } from './column-parts.ts';
 import { findScalar } from './table.ts';
 import { stepsToRun, type RunStep } from './value-list.ts';
 
@@ -26,9 +33,14 @@ export class RowCost {
   /** The same by tag. */
   readonly tags = new Map<number, number>();
 
-  addProgram(program: Program): this {
+  /** Of the parts that are `onDictionaries`, only the decoding of their results counts. */
+  addProgram(program: Program, onDictionaries?: readonly ColumnPart[]): this {
     const steps = stepsToRun(program);
-    for (const step of steps) {
+    const skipped = onDictionaries && new Set(onDictionaries.flatMap(({ calls }) => [...calls]));
+    for (const { results } of onDictionaries ?? [])
+      for (const at of results) this.units += VALUE_UNITS + widthOf(steps[at]!)!;
+    for (const [position, step] of steps.entries()) {
+      if (skipped?.has(position) === true) continue;
       if (step.kind === 'tag' && isStringType(step.type)) increase(this.tags, step.colId, 1);
       if (step.kind === 'constant') this.units += widthOf(step) ?? 0;
       if (step.kind !== 'call') continue;
@@ -48,7 +60,7 @@ export class RowCost {
   }
 
   /** The work per row of a block or batch, judged by the longest string of each column. */
-  unitsOver(rows: number, column: (colId: number) => Vector | undefined): number {
+  unitsOver(rows: number, column: (colId: number) => Vector | CodedColumn | undefined): number {
     let { units } = this;
     for (const [colId, perByte] of this.columns) units += perByte * longest(column(colId), rows);
     return units;
@@ -80,7 +92,8 @@ function increase(map: Map<number, number>, key: number, amount: number): void {
   map.set(key, (map.get(key) ?? 0) + amount);
 }
 
-function longest(vector: Vector | undefined, rows: number): number {
+function longest(vector: Vector | CodedColumn | undefined, rows: number): number {
+  if (vector?.kind === 'coded') return longest(vector.values, vector.size);
   if (vector?.kind !== 'str') return 0;
   const { offsets } = vector;
   let most = 0;

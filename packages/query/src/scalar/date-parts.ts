@@ -9,6 +9,7 @@ import {
   weekOfYear,
   yearOf,
 } from './calendar.ts';
+import { readInRuns } from './clock-runs.ts';
 import { instantsOf, isTimeLike, ticksPerMs } from './instants.ts';
 import { badArgument, literalChoice, literalOf, literalText } from './literals.ts';
 import type { Argument, Evaluation, ScalarFunction } from './scalar-function.ts';
@@ -41,26 +42,27 @@ const DAYS = fixedGrid(MS_PER_DAY);
 /** A field of the local date that changes with this grid, computed once for each run of rows in one day. */
 function ofDate(field: (day: number) => number, grid: Grid = DAYS): Field {
   const read: Reader = (time, evaluation) => {
-    const { from, to, zone } = evaluation;
-    const { ms } = instantsOf(time, evaluation);
     let lastDay = NaN;
     let value = NaN;
-    for (let i = from; i < to; i++) {
-      const instant = ms[i]!;
-      if (instant !== instant) continue;
-      const day = Math.floor((instant + zone.offsetMs(instant)) / MS_PER_DAY);
+    return readInRuns(time, evaluation, MS_PER_DAY, (local) => {
+      const day = Math.floor(local / MS_PER_DAY);
       if (day !== lastDay) value = field(day);
       lastDay = day;
-      ms[i] = value;
-    }
-    return { kind: 'f64', data: ms, nullCount: -1 };
+      return value;
+    });
   };
   return { read, shapeOf: (time, call) => fieldOfClock(time, grid, call) };
 }
 
 /** Whole units of `unitUs` microseconds since the last multiple of `periodMs` on the local clock. */
 function ofClock(periodMs: number, unitUs: number): Field {
-  const read: Reader = (time, evaluation) => {
+  const unitMs = unitUs / 1000;
+  const readRuns: Reader = (time, evaluation) =>
+    readInRuns(time, evaluation, unitMs, (local) => {
+      const elapsed = local - Math.floor(local / periodMs) * periodMs;
+      return Math.floor(elapsed / unitMs);
+    });
+  const readRows: Reader = (time, evaluation) => {
     const { from, to, zone } = evaluation;
     const perMs = ticksPerMs(evaluation);
     const { ms, ticks } = instantsOf(time, evaluation);
@@ -77,7 +79,8 @@ function ofClock(periodMs: number, unitUs: number): Field {
     const period = bucketsOnClock(time, fixedGrid(periodMs), call);
     return period && { kind: 'elapsed', period, stepMs: Math.floor(unitUs / 1000), unitUs };
   };
-  return { read, shapeOf };
+  // Rows seldom share a second.
+  return { read: unitMs > 1000 ? readRuns : readRows, shapeOf };
 }
 
 const LAST_MICROSECOND = 0.999_999;

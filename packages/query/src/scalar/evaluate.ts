@@ -18,9 +18,10 @@ import { valueOf } from '../functions/cells.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import { READ_UNITS, VALUE_UNITS } from './cost.ts';
 import { sqlPatterns } from './pattern-cache.ts';
-import type { Argument, Failure, Failures, ScalarFunction } from './scalar-function.ts';
+import type { Argument, Evaluation, Failure, Failures, ScalarFunction } from './scalar-function.ts';
 import { findScalar } from './table.ts';
-import { stepsToRun } from './value-list.ts';
+import { Temporaries } from './temporaries.ts';
+import { stepsToRun, type RunStep } from './value-list.ts';
 
 /** The source of a program's leaf values. */
 export interface ProgramInputs {
@@ -50,35 +51,97 @@ export function evaluate(
   return vector;
 }
 
-/** Like `evaluate`, but returns the failures, for a caller that finds the needed rows only if there are any. */
-export function attempt(
-  program: Program,
-  inputs: ProgramInputs,
-  from: number,
-  to: number,
-): Argument {
-  const zone = timeZone(program.zone);
-  let failures: (Failure | undefined)[] | undefined;
-  const fail = (row: number, failure: Failure): void => {
-    (failures ??= Array.from<Failure | undefined>({ length: to }))[row] ??= failure;
-  };
-  const values: Argument[] = [];
-  for (const step of stepsToRun(program)) {
-    if (step.kind === 'list') {
-      values.push({ type: SqlType.BOOL, vector: NO_ROWS, constant: null, list: step });
-      continue;
+/** A program's value. `failures` is undefined if every row has one. */
+export type Result = Pick<Argument, 'vector' | 'failures'>;
+
+/** Like `evaluate`, but returns the failures. */
+function attempt(program: Program, inputs: ProgramInputs, from: number, to: number): Result {
+  const temporaries = new Temporaries();
+  try {
+    const { vector, failures } = new ProgramRun(
+      program,
+      inputs,
+      { from, to },
+      temporaries,
+    ).result();
+    return { vector: temporaries.keep(vector, to), failures };
+  } finally {
+    temporaries.release();
+  }
+}
+
+type Rows = Pick<Evaluation, 'from' | 'to'>;
+
+/**
+ * The values of a program's steps for some rows. Positions are those of `stepsToRun`. The vectors
+ * are valid until `temporaries` are released.
+ */
+export class ProgramRun {
+  readonly program: Program;
+  readonly inputs: ProgramInputs;
+  readonly rows: Rows;
+  readonly temporaries: Temporaries;
+  readonly #steps: readonly RunStep[];
+  readonly #values: (Argument | undefined)[] = [];
+
+  constructor(program: Program, inputs: ProgramInputs, rows: Rows, temporaries: Temporaries) {
+    this.program = program;
+    this.inputs = inputs;
+    this.rows = rows;
+    this.temporaries = temporaries;
+    this.#steps = stepsToRun(program);
+  }
+
+  /** Sets the value of a step, so that neither it nor the steps that only it reads are computed. */
+  provide(at: number, value: Argument): void {
+    this.#values[at] = value;
+  }
+
+  /** Computes the value of the last step. */
+  result(): Argument {
+    const last = this.#steps.length - 1;
+    if (this.#values.length > 0) this.compute([last]);
+    else for (const step of this.#steps) this.#values.push(this.#valueOf(step));
+    return this.valueAt(last);
+  }
+
+  /** Computes some steps, and those that they read. */
+  compute(wanted: Iterable<number>): void {
+    const steps = this.#steps;
+    const values = this.#values;
+    countWork(steps.length);
+    const isNeeded = new Uint8Array(steps.length);
+    for (const at of wanted) isNeeded[at] = 1;
+    for (let at = steps.length - 1; at >= 0; at--) {
+      const step = steps[at]!;
+      if (isNeeded[at] === 0 || values[at] !== undefined || step.kind !== 'call') continue;
+      for (const arg of step.args) isNeeded[arg] = 1;
     }
-    if (step.kind !== 'call') {
-      values.push(new Leaf(step, inputs, program, from, to));
-      continue;
-    }
+    for (let at = 0; at < steps.length; at++)
+      if (isNeeded[at] === 1) values[at] ??= this.#valueOf(steps[at]!);
+  }
+
+  /** The value of a step that has been computed. */
+  valueAt(at: number): Argument {
+    return this.#values[at]!;
+  }
+
+  #valueOf(step: RunStep): Argument {
+    if (step.kind === 'list')
+      return { type: SqlType.BOOL, vector: NO_ROWS, constant: null, list: step };
+    return step.kind === 'call' ? this.#call(step) : new Leaf(step, this);
+  }
+
+  #call(step: Extract<Step, { kind: 'call' }>): Argument {
+    const { from, to } = this.rows;
     const definition = findScalar(step.name);
     assert(definition !== undefined, `there is a function ${step.name}`);
-    const args = step.args.map((at) => values[at]!);
+    const args = step.args.map((at) => this.valueAt(at));
     const { type, bytes } = step;
-    const { precision } = program;
-    const compiled = <T extends object>(make: () => T): T => compiledFor(step, make);
-    failures = undefined;
+    let failures: (Failure | undefined)[] | undefined;
+    const fail = (row: number, failure: Failure): void => {
+      (failures ??= Array.from<Failure | undefined>({ length: to }))[row] ??= failure;
+    };
     if (args.some(hasFailures)) {
       const { failureAt = firstFailure }: ScalarFunction = definition;
       for (let row = from; row < to; row++) {
@@ -91,9 +154,10 @@ export function attempt(
       to,
       type,
       bytes,
-      precision,
-      zone: step.zone === undefined ? zone : timeZone(step.zone),
-      compiled,
+      precision: this.program.precision,
+      zone: timeZone(step.zone ?? this.program.zone),
+      temporaries: this.temporaries,
+      compiled: (make) => compiledFor(step, make),
       compiledPattern: (compile) => sqlPatterns.get(step, compile),
       fail,
     });
@@ -102,9 +166,8 @@ export function attempt(
       if (arg.constant === undefined && isStringType(arg.type))
         units += textBytes(arg.vector, from, to) * READ_UNITS;
     countWork(units);
-    values.push({ type, vector: withNulls(vector, failures), constant: undefined, failures });
+    return { type, vector: withNulls(vector, failures), constant: undefined, failures };
   }
-  return values.at(-1)!;
 }
 
 function hasFailures({ failures }: Argument): boolean {
@@ -184,24 +247,12 @@ function inputsOf(table: Table): ProgramInputs {
 /** An input value of a program. Its vector is created on first use. */
 class Leaf implements Argument {
   readonly #step: Exclude<Step, { kind: 'call' }>;
-  readonly #inputs: ProgramInputs;
-  readonly #program: Program;
-  readonly #from: number;
-  readonly #to: number;
+  readonly #run: ProgramRun;
   #vector: Vector | undefined;
 
-  constructor(
-    step: Exclude<Step, { kind: 'call' }>,
-    inputs: ProgramInputs,
-    program: Program,
-    from: number,
-    to: number,
-  ) {
+  constructor(step: Exclude<Step, { kind: 'call' }>, run: ProgramRun) {
     this.#step = step;
-    this.#inputs = inputs;
-    this.#program = program;
-    this.#from = from;
-    this.#to = to;
+    this.#run = run;
   }
 
   get type(): SqlType {
@@ -220,26 +271,29 @@ class Leaf implements Argument {
 
   #make(): Vector {
     const step = this.#step;
+    const { inputs, program, rows } = this.#run;
     switch (step.kind) {
       case 'column':
-        return this.#inputs.column(step.colId);
+        return inputs.column(step.colId);
       case 'time':
-        return ticksVector(this.#inputs.time(), this.#program, this.#from, this.#to);
+        return ticksVector(inputs.time(), program, rows.from, rows.to);
       case 'tag':
-        return this.#repeated(this.#inputs.tag(step.colId));
+        return this.#repeated(inputs.tag(step.colId));
       case 'tbname':
-        return this.#repeated(encoder.encode(this.#inputs.tableName));
+        return this.#repeated(encoder.encode(inputs.tableName));
       case 'constant':
         return this.#repeated(step.value);
     }
   }
 
   #repeated(value: TagValue): Vector {
+    const { temporaries, rows } = this.#run;
+    const { to } = rows;
     if (typeof value === 'number')
-      return { kind: 'f64', data: new Float64Array(this.#to).fill(value), nullCount: 0 };
-    if (value instanceof Uint8Array) countWork(value.length * this.#to);
-    const builder = new ColumnBuilder(this.#to, this.type);
-    builder.appendValue(value, this.#to);
+      return { kind: 'f64', data: temporaries.take(to).fill(value, 0, to), nullCount: 0 };
+    if (value instanceof Uint8Array) countWork(value.length * to);
+    const builder = new ColumnBuilder(to, this.type);
+    builder.appendValue(value, to);
     return builder.finish();
   }
 }

@@ -17,7 +17,7 @@ export interface Instants {
 }
 
 /** The time range of ECMA-262, beyond which no zone is defined. */
-const MAX_MS = 8.64e15;
+export const MAX_MS = 8.64e15;
 const TWO_16 = 2 ** 16;
 const TWO_31 = 2 ** 31;
 const TWO_32 = 2 ** 32;

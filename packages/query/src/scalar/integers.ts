@@ -2,10 +2,20 @@
  * Exact integer arithmetic and bit operators. A block is computed in doubles, and again in big integers only if an
  * operand or a result leaves ±2⁵³. A result that its type cannot hold is an error.
  */
-import { invalidOperation, isUnsignedType, SqlType, sqlTypes, typeName } from '@tdnode/common';
+import {
+  f64Vector,
+  invalidOperation,
+  isUnsignedType,
+  SqlType,
+  sqlTypes,
+  typeName,
+} from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
+import type { Numbers, Target } from '@tdnode/kernels';
 import { valueAt } from '../functions/extreme.ts';
 import { ColumnBuilder } from '../column-builder.ts';
+import { applyOperator } from './arithmetic.ts';
+import { exactNumbersOf, newTarget } from './numbers.ts';
 import type { Argument, ArgumentType, Evaluation, ScalarFunction } from './scalar-function.ts';
 import { OPERATOR_SHAPES } from './shape-arithmetic.ts';
 import { areUnsigned, BIGINT, isInteger, UBIGINT } from './value-types.ts';
@@ -13,8 +23,9 @@ import type { Trend } from './trend.ts';
 
 interface Operation {
   readonly symbol: string;
-  /** Fills `out` from row `from` on. A value outside the safe integers makes the block take the exact path. */
-  readonly doubles: (x: Float64Array, y: Float64Array, out: Float64Array, from: number) => void;
+  /** Computes in doubles. Returns false if a result is outside the safe integers, and so may be inexact. */
+  readonly doubles: (x: Numbers, y: Numbers, target: Target) => boolean;
+  readonly isVectorized?: true;
   /** Undefined for a negative shift. */
   readonly exact: (x: bigint, y: bigint) => bigint | null | undefined;
   /** Whether operands within ±x and ±y always have a result. */
@@ -26,38 +37,58 @@ const TWO_32 = 2 ** 32;
 const SAFE_SIZE = 2 ** 62;
 const POWERS_OF_TWO = Float64Array.from({ length: 64 }, (_, i) => Number(1n << BigInt(i)));
 
+function applySafely(op: '+' | '-' | '*', x: Numbers, y: Numbers, target: Target): boolean {
+  return !applyOperator(op, x, y, target, Number.MAX_SAFE_INTEGER);
+}
+
+/** `doubles` for an operation without a kernel. `loop` fills the rows of the target. */
+function byLoop(
+  loop: (x: Float64Array, y: Float64Array, target: Target) => void,
+): Operation['doubles'] {
+  return (x, y, target) => {
+    loop(repeated(x, target.to), repeated(y, target.to), target);
+    return withoutNegativeZeros(target);
+  };
+}
+
+function repeated(numbers: Numbers, rows: number): Float64Array {
+  return typeof numbers === 'number' ? new Float64Array(rows).fill(numbers) : numbers;
+}
+
+/** Adds 0, which turns -0 into 0. Returns whether all results are safe integers. */
+function withoutNegativeZeros(target: Target): boolean {
+  return applySafely('+', target.out, 0, target);
+}
+
 const add: Operation = {
   symbol: '+',
-  doubles(x, y, out, from) {
-    for (let i = from; i < out.length; i++) out[i] = x[i]! + y[i]!;
-  },
+  doubles: (x, y, target) => applySafely('+', x, y, target),
+  isVectorized: true,
   exact: (x, y) => x + y,
   isSafe: (x, y) => x + y <= SAFE_SIZE,
 };
 
 const subtract: Operation = {
   symbol: '-',
-  doubles(x, y, out, from) {
-    for (let i = from; i < out.length; i++) out[i] = x[i]! - y[i]!;
-  },
+  doubles: (x, y, target) => applySafely('-', x, y, target),
+  isVectorized: true,
   exact: (x, y) => x - y,
   isSafe: add.isSafe,
 };
 
-// Adding 0 turns -0 into 0.
 const multiply: Operation = {
   symbol: '*',
-  doubles(x, y, out, from) {
-    for (let i = from; i < out.length; i++) out[i] = x[i]! * y[i]! + 0;
-  },
+  doubles: (x, y, target) => applySafely('*', x, y, target) && withoutNegativeZeros(target),
+  isVectorized: true,
   exact: (x, y) => x * y,
   isSafe: (x, y) => x * y <= SAFE_SIZE,
 };
 
 const remainder: Operation = {
   symbol: '%',
-  doubles(x, y, out, from) {
-    for (let i = from; i < out.length; i++) out[i] = (x[i]! % y[i]!) + 0;
+  doubles(x, y, target) {
+    applyOperator('%', x, y, target, Infinity);
+    return withoutNegativeZeros(target);
   },
   exact: (x, y) => (y === 0n ? null : x % y),
   isSafe: () => true,
@@ -65,10 +96,9 @@ const remainder: Operation = {
 
 const quotient: Operation = {
   symbol: '/',
-  doubles(x, y, out, from) {
-    for (let i = from; i < out.length; i++)
-      out[i] = y[i] === 0 ? NaN : Math.trunc(x[i]! / y[i]!) + 0;
-  },
+  doubles: byLoop((x, y, { out, from, to }) => {
+    for (let i = from; i < to; i++) out[i] = y[i] === 0 ? NaN : Math.trunc(x[i]! / y[i]!);
+  }),
   exact: (x, y) => (y === 0n ? null : x / y),
   isSafe: () => true,
 };
@@ -79,8 +109,8 @@ function bitwise(symbol: '&' | '|' | '^'): Operation {
   const differing = symbol === '&' ? 0 : -1;
   return {
     symbol,
-    doubles(x, y, out, from) {
-      for (let i = from; i < out.length; i++) {
+    doubles: byLoop((x, y, { out, from, to }) => {
+      for (let i = from; i < to; i++) {
         const a = x[i]!;
         const b = y[i]!;
         const upperA = Math.floor(a / TWO_32);
@@ -89,7 +119,7 @@ function bitwise(symbol: '&' | '|' | '^'): Operation {
         const lower = (a & b & common) | ((a ^ b) & differing);
         out[i] = a !== a || b !== b ? NaN : upper * TWO_32 + (lower >>> 0);
       }
-    },
+    }),
     exact: (x, y) => (symbol === '&' ? x & y : symbol === '|' ? x | y : x ^ y),
     isSafe: add.isSafe,
   };
@@ -99,15 +129,15 @@ function shift(symbol: '<<' | '>>'): Operation {
   const isLeft = symbol === '<<';
   return {
     symbol,
-    doubles(x, y, out, from) {
-      for (let i = from; i < out.length; i++) {
+    doubles: byLoop((x, y, { out, from, to }) => {
+      for (let i = from; i < to; i++) {
         const count = y[i]!;
         if (count >= 0 && count < 64) {
           const factor = POWERS_OF_TWO[count | 0]!;
           out[i] = isLeft ? x[i]! * factor : Math.floor(x[i]! / factor);
         } else out[i] = count === count ? Infinity : NaN;
       }
-    },
+    }),
     exact(x, y) {
       if (y < 0n) return undefined;
       const count = y > 64n ? 64n : y;
@@ -120,16 +150,13 @@ function shift(symbol: '<<' | '>>'): Operation {
 /** The block in doubles; undefined if that would not be exact. */
 function inDoubles(
   operation: Operation,
-  left: Vector,
-  right: Vector,
-  { from, to }: Evaluation,
+  left: Numbers | undefined,
+  right: Numbers | undefined,
+  evaluation: Evaluation,
 ): Vector | undefined {
-  if (left.kind !== 'f64' || right.kind !== 'f64') return undefined;
-  const data = new Float64Array(to);
-  operation.doubles(left.data, right.data, data, from);
-  for (let i = from; i < to; i++)
-    if (Math.abs(data[i]!) > Number.MAX_SAFE_INTEGER) return undefined;
-  return { kind: 'f64', data, nullCount: -1 };
+  if (left === undefined || right === undefined) return undefined;
+  const target = newTarget(evaluation);
+  return operation.doubles(left, right, target) ? f64Vector(target.out) : undefined;
 }
 
 function inBigIntegers(
@@ -176,9 +203,10 @@ function binary(
     strictIn: 'all',
     trend,
     neverFails: ([a, b]) => operation.isSafe(sizeOf(a!), sizeOf(b!)),
+    isVectorized: operation.isVectorized === true,
     result: (args) => integerResult(args, keepsUnsigned),
     evaluate: ([a, b], evaluation) =>
-      inDoubles(operation, a!.vector, b!.vector, evaluation) ??
+      inDoubles(operation, exactNumbersOf(a!), exactNumbersOf(b!), evaluation) ??
       inBigIntegers([a!.vector, b!.vector], evaluation, operation.exact, describe),
   };
 }
@@ -205,10 +233,8 @@ function subtractFrom(
   { vector }: Argument,
   evaluation: Evaluation,
 ): Vector {
-  const { from, to } = evaluation;
   if (vector.kind === 'f64' && minuend < Number.MAX_SAFE_INTEGER) {
-    const data = new Float64Array(to).fill(Number(minuend), from);
-    const result = inDoubles(subtract, { kind: 'f64', data, nullCount: 0 }, vector, evaluation);
+    const result = inDoubles(subtract, Number(minuend), vector.data, evaluation);
     if (result !== undefined) return result;
   }
   return inBigIntegers(
@@ -226,6 +252,7 @@ const negative: ScalarFunction = {
   strictIn: 'all',
   trend: 'monotonic',
   neverFails: ([x]) => x!.type !== SqlType.UBIGINT,
+  isVectorized: true,
   result: (args) => integerResult(args, false),
   evaluate: ([x], evaluation) => subtractFrom(0n, '-', x!, evaluation),
 };

@@ -3,11 +3,13 @@
  */
 import { SqlType, invalidOperation, isFloatType, sqlTypes, typeName } from '@tdnode/common';
 import type { TaosError, Vector } from '@tdnode/common';
+import { Operation } from '@tdnode/kernels';
 import { valueOf } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import { isIntegral } from '../functions/types.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import { integerRemainder } from './integers.ts';
+import { finiteResults, numbersOf } from './numbers.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
 import { floorShape, roundingShape, truncationShape } from './shape-arithmetic.ts';
 import { DOUBLE, isNumber, typeOf } from './value-types.ts';
@@ -28,18 +30,17 @@ function unaryFunction(
     trend: 'none',
     neverFails: true,
     result: ([x]) => (isNumber(x!) ? DOUBLE : undefined),
-    evaluate: ([x], { from, to }) => mapNumbers(x!.vector, from, to, apply),
+    evaluate: ([x], evaluation) => mapNumbers(x!.vector, evaluation, apply),
   };
 }
 
 function mapNumbers(
   vector: Vector,
-  from: number,
-  to: number,
+  { from, to, temporaries }: Evaluation,
   apply: (x: number) => number,
 ): Vector {
   const numbers = asNumbers(vector, from, to);
-  const data = new Float64Array(to);
+  const data = temporaries.take(to);
   for (let i = from; i < to; i++) {
     const value = apply(numbers[i]!);
     data[i] = value - value === 0 ? value : NaN;
@@ -49,12 +50,12 @@ function mapNumbers(
 
 function mapPairs(
   [x, y]: readonly Argument[],
-  { from, to }: Evaluation,
+  { from, to, temporaries }: Evaluation,
   apply: (x: number, y: number) => number,
 ): Vector {
   const left = asNumbers(x!.vector, from, to);
   const right = asNumbers(y!.vector, from, to);
-  const data = new Float64Array(to);
+  const data = temporaries.take(to);
   for (let i = from; i < to; i++) {
     const value = apply(left[i]!, right[i]!);
     data[i] = value - value === 0 ? value : NaN;
@@ -94,12 +95,14 @@ const abs: ScalarFunction = {
   strictIn: 'all',
   trend: 'none',
   neverFails: ([x]) => !hasUnmatchedLeast(x!.type),
+  isVectorized: true,
   result: sameType,
   evaluate([x], evaluation) {
     const { from, to } = evaluation;
     const { vector, type } = x!;
     if (vector.kind === 'f64' && hasUnmatchedLeast(type)) failLeast(vector.data, type, evaluation);
-    if (vector.kind !== 'i64') return mapNumbers(vector, from, to, Math.abs);
+    if (vector.kind !== 'i64')
+      return finiteResults(Operation.ABS, numbersOf(x!, evaluation), 0, evaluation);
     if (vector.unsigned) return vector;
     // NULL is the smallest 64-bit integer, whose negation wraps to itself, so it stays NULL.
     const data = new BigInt64Array(to);
@@ -110,11 +113,7 @@ const abs: ScalarFunction = {
 };
 
 /** Defines a rounding function. Integers pass through unchanged. */
-function roundingFunction(
-  name: string,
-  description: string,
-  apply: (x: number) => number,
-): ScalarFunction {
+function roundingFunction(name: string, description: string, operation: Operation): ScalarFunction {
   return {
     name,
     doc: { usage: `${name}(x)`, description, example: `select f, ${name}(f) from t1 limit 2` },
@@ -123,9 +122,12 @@ function roundingFunction(
     strictIn: 'all',
     trend: 'monotonic',
     neverFails: true,
+    isVectorized: true,
     result: sameType,
-    evaluate: ([x], { from, to }) =>
-      isFloatType(x!.type) ? mapNumbers(x!.vector, from, to, apply) : x!.vector,
+    evaluate: ([x], evaluation) =>
+      isFloatType(x!.type)
+        ? finiteResults(operation, numbersOf(x!, evaluation), 0, evaluation)
+        : x!.vector,
   };
 }
 
@@ -189,10 +191,10 @@ const round: ScalarFunction = {
   result: (args) => (args.every(isNumber) ? typeOf(args[0]!) : undefined),
   evaluate(args, evaluation) {
     const [x, digits] = args;
-    const { from, to, type } = evaluation;
+    const { type } = evaluation;
     if (!isFloatType(type))
       return digits === undefined ? x!.vector : roundIntegers(x!, digits, evaluation);
-    if (digits === undefined) return mapNumbers(x!.vector, from, to, roundHalf);
+    if (digits === undefined) return mapNumbers(x!.vector, evaluation, roundHalf);
     return mapPairs(args, evaluation, (value, places) => {
       if (places !== places) return NaN;
       const scale = 10 ** Math.trunc(places);
@@ -217,8 +219,7 @@ const log: ScalarFunction = {
   neverFails: true,
   result: (args) => (args.every(isNumber) ? DOUBLE : undefined),
   evaluate(args, evaluation) {
-    const { from, to } = evaluation;
-    if (args.length === 1) return mapNumbers(args[0]!.vector, from, to, Math.log);
+    if (args.length === 1) return mapNumbers(args[0]!.vector, evaluation, Math.log);
     return mapPairs(args, evaluation, logarithm);
   },
 };
@@ -331,7 +332,7 @@ const sign: ScalarFunction = {
   trend: 'none',
   neverFails: true,
   result: sameType,
-  evaluate: ([x], { from, to }) => mapNumbers(x!.vector, from, to, (value) => Math.sign(value) + 0),
+  evaluate: ([x], evaluation) => mapNumbers(x!.vector, evaluation, (value) => Math.sign(value) + 0),
 };
 
 /** Parsed, because `10 ** n` is not always the nearest double. */
@@ -371,11 +372,11 @@ const truncate: ScalarFunction = {
   result: (args) => (args.every(isNumber) ? typeOf(args[0]!) : undefined),
   evaluate(args, evaluation) {
     const [x, digits] = args;
-    const { from, to, type } = evaluation;
+    const { type } = evaluation;
     if (!isFloatType(type))
       return digits === undefined ? x!.vector : roundIntegers(x!, digits, evaluation, true);
     if (digits === undefined)
-      return mapNumbers(x!.vector, from, to, (value) => Math.trunc(value) + 0);
+      return mapNumbers(x!.vector, evaluation, (value) => Math.trunc(value) + 0);
     const isFloat = type === SqlType.FLOAT;
     return mapPairs(args, evaluation, (value, places) => truncateDecimals(value, places, isFloat));
   },
@@ -387,13 +388,16 @@ export const mathematics: readonly ScalarFunction[] = [
   unaryFunction('asin', 'Arc sine, in radians.', Math.asin),
   unaryFunction('atan', 'Arc tangent, in radians.', Math.atan),
   atan2,
-  { ...roundingFunction('ceil', 'Rounds up, in the input type.', Math.ceil), aliases: ['ceiling'] },
+  {
+    ...roundingFunction('ceil', 'Rounds up, in the input type.', Operation.CEIL),
+    aliases: ['ceiling'],
+  },
   unaryFunction('cos', 'Cosine of x radians.', Math.cos),
   unaryFunction('degrees', 'Converts radians to degrees.', (x) => x * (180 / Math.PI)),
   div0,
   unaryFunction('exp', 'e to the power of x.', Math.exp),
   {
-    ...roundingFunction('floor', 'Rounds down, in the input type.', Math.floor),
+    ...roundingFunction('floor', 'Rounds down, in the input type.', Operation.FLOOR),
     overTime: floorShape,
   },
   unaryFunction('ln', 'Natural logarithm.', Math.log),

@@ -4,20 +4,27 @@ import { asNumbers } from '../functions/ranges.ts';
 import type { Argument, Evaluation } from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
 
+const NO_BYTES = new Uint8Array(0);
+
 /** One argument in the current row: a range of bytes, or an integer. Reused for all rows. */
 export class Operand {
+  /** Both are undefined for a constant, which needs no vector. */
   readonly #strings: StrVector | undefined;
   readonly #numbers: Float64Array | undefined;
-  readonly bytes: Uint8Array;
+  readonly bytes: Uint8Array = NO_BYTES;
   row = 0;
   start = 0;
   end = 0;
   integer = 0;
 
-  constructor({ vector }: Argument, { from, to }: Evaluation) {
-    this.#strings = vector.kind === 'str' ? vector : undefined;
-    this.#numbers = vector.kind === 'str' ? undefined : asNumbers(vector, from, to);
-    this.bytes = this.#strings?.bytes ?? new Uint8Array(0);
+  constructor(arg: Argument, { from, to }: Evaluation) {
+    const { constant } = arg;
+    if (constant instanceof Uint8Array) this.bytes = constant;
+    else if (typeof constant === 'number') this.integer = Math.trunc(constant);
+    else if (arg.vector.kind === 'str') {
+      this.#strings = arg.vector;
+      this.bytes = arg.vector.bytes;
+    } else this.#numbers = asNumbers(arg.vector, from, to);
   }
 
   get length(): number {
@@ -29,7 +36,9 @@ export class Operand {
     this.row = row;
     const strings = this.#strings;
     if (strings === undefined) {
-      this.integer = Math.trunc(this.#numbers![row]!);
+      if (this.#numbers !== undefined) this.integer = Math.trunc(this.#numbers[row]!);
+      this.start = 0;
+      this.end = this.bytes.length;
       return this.integer === this.integer;
     }
     this.start = strings.offsets[row]!;
@@ -49,7 +58,12 @@ export class Operand {
   /** The first byte from `from` on at which `part` occurs, or -1. */
   find(part: Operand, from: number): number {
     if (part.length > SHORT_BYTES) return this.#search(part, from, 1);
-    for (let at = from; at + part.length <= this.end; at++) if (this.hasAt(part, at)) return at;
+    if (part.length === 0) return from <= this.end ? Math.max(from, this.start) : -1;
+    const { bytes } = this;
+    const first = part.bytes[part.start];
+    const last = this.end - part.length;
+    for (let at = from; at <= last; at++)
+      if (bytes[at] === first && this.hasAt(part, at)) return at;
     return -1;
   }
 
@@ -127,7 +141,7 @@ export function measureRows(
 ): Vector {
   const operands = args.map((arg) => new Operand(arg, rows));
   const [a, b = a] = operands;
-  const data = new Float64Array(rows.to);
+  const data = rows.temporaries.take(rows.to);
   for (let i = rows.from; i < rows.to; i++) data[i] = loadAll(operands, i) ? measure(a!, b!) : NaN;
   return { kind: 'f64', data, nullCount: -1 };
 }

@@ -16,6 +16,7 @@ import type {
   TimeZone,
   Vector,
 } from '@tdnode/common';
+import type { Temporaries } from './temporaries.ts';
 import type { ShapeRule } from './time-shape.ts';
 import type { Trend } from './trend.ts';
 import type { ValueList } from './value-list.ts';
@@ -58,6 +59,8 @@ export interface Evaluation extends ValueType {
   readonly to: number;
   readonly precision: Precision;
   readonly zone: TimeZone;
+  /** Memory for numeric results. Like the arguments, it must not be read after the call, even by a `Failure`. */
+  readonly temporaries: Temporaries;
   /**
    * Memoizes `make` for this step of the program. For formats built from constant
    * arguments.
@@ -113,6 +116,8 @@ export interface ScalarFunction {
   readonly literalsFrom?: number;
   /** Equal arguments may give different results: calls must not be folded, shared, or kept in a cached plan. */
   readonly isVolatile?: true;
+  /** Kernels compute it on doubles, so that running it on a dictionary of numbers would save nothing. */
+  readonly isVectorized?: boolean;
   /** No row fails: at all, or with such arguments. */
   readonly neverFails?: true | ((args: readonly ArgumentType[]) => boolean);
   /**

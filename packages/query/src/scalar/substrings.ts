@@ -81,12 +81,19 @@ const substringIndex = part(
 
 /** Writes the n-th field between delimiters. */
 export const writeField: RowWriter = (builder, text, delimiter, { integer: n }) => {
-  const delimiters = delimiter.length === 0 ? 0 : text.count(delimiter);
-  const skipped = n < 0 ? delimiters + 1 + n : n - 1;
-  if (skipped < 0 || skipped > delimiters) return;
+  const { length } = delimiter;
+  let skipped = n - 1;
+  if (n < 0) skipped = (length === 0 ? 0 : text.count(delimiter)) + 1 + n;
+  if (skipped < 0) return;
+  // An empty delimiter leaves the whole text as the only field.
   let start = text.start;
-  for (let i = 0; i < skipped; i++) start = text.find(delimiter, start) + delimiter.length;
-  builder.append(text.bytes, start, skipped < delimiters ? text.find(delimiter, start) : text.end);
+  let next = length === 0 ? -1 : text.find(delimiter, start);
+  for (let i = 0; i < skipped; i++) {
+    if (next < 0) return;
+    start = next + length;
+    next = text.find(delimiter, start);
+  }
+  builder.append(text.bytes, start, next < 0 ? text.end : next);
 };
 
 const splitPart = part(

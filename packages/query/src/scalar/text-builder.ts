@@ -150,19 +150,3 @@ export function mapTexts(
   }
   return builder.finish();
 }
-
-/** A number for each string; NaN for NULL. */
-export function measureTexts(
-  vector: Vector,
-  { from, to }: { readonly from: number; readonly to: number },
-  measure: (bytes: Uint8Array, start: number, end: number) => number,
-): Vector {
-  const data = new Float64Array(to).fill(NaN);
-  if (vector.kind === 'str') {
-    for (let i = from; i < to; i++) {
-      if (!isNullString(vector, i))
-        data[i] = measure(vector.bytes, vector.offsets[i]!, vector.offsets[i + 1]!);
-    }
-  }
-  return { kind: 'f64', data, nullCount: -1 };
-}

@@ -1,8 +1,9 @@
 /** Basic string functions. Strings are UTF-8, and are never cut inside a character. */
-import { isNullString, SqlType } from '@tdnode/common';
-import { asNumbers } from '../functions/ranges.ts';
+import { f64Vector, isNullString, SqlType, type StrVector, type Vector } from '@tdnode/common';
+import { writeRows, type Operand } from './operands.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
-import { mapTexts, measureTexts, TextBuilder } from './text-builder.ts';
+import { mapTexts, TextBuilder } from './text-builder.ts';
+import { areAscii } from './text-search.ts';
 import { BIGINT, isNumber, isText, typeOf } from './value-types.ts';
 
 const encoder = new TextEncoder();
@@ -26,6 +27,23 @@ export function characters(bytes: Uint8Array, start: number, end: number): numbe
   return count;
 }
 
+/** The length of each string: `perCharacter` for each of its characters or, without that, in bytes. */
+function lengthsOf(vector: Vector, evaluation: Evaluation, perCharacter?: number): Vector {
+  const { from, to, temporaries } = evaluation;
+  const data = temporaries.take(to);
+  if (vector.kind !== 'str') return f64Vector(data.fill(NaN, from, to));
+  const { bytes, offsets } = vector;
+  const factor = perCharacter ?? 1;
+  if (perCharacter === undefined || areAscii(vector, evaluation))
+    for (let i = from; i < to; i++) data[i] = factor * (offsets[i + 1]! - offsets[i]!);
+  else
+    for (let i = from; i < to; i++)
+      data[i] = factor * characters(bytes, offsets[i]!, offsets[i + 1]!);
+  if (vector.nulls !== undefined)
+    for (let i = from; i < to; i++) if (isNullString(vector, i)) data[i] = NaN;
+  return f64Vector(data);
+}
+
 const charLength: ScalarFunction = {
   name: 'char_length',
   doc: {
@@ -39,7 +57,7 @@ const charLength: ScalarFunction = {
   trend: 'none',
   neverFails: true,
   result: toBigint,
-  evaluate: ([text], rows) => measureTexts(text!.vector, rows, characters),
+  evaluate: ([text], rows) => lengthsOf(text!.vector, rows, 1),
 };
 
 const length: ScalarFunction = {
@@ -57,10 +75,28 @@ const length: ScalarFunction = {
   neverFails: true,
   result: (args) => (args[0]!.type === SqlType.VARBINARY ? BIGINT : toBigint(args)),
   evaluate: ([text], rows) =>
-    text!.type === SqlType.NCHAR
-      ? measureTexts(text!.vector, rows, (...part) => characters(...part) * NCHAR_WIDTH)
-      : measureTexts(text!.vector, rows, (_, start, end) => end - start),
+    lengthsOf(text!.vector, rows, text!.type === SqlType.NCHAR ? NCHAR_WIDTH : undefined),
 };
+
+/** Applies a change that keeps the length of ASCII text to rows `[from, to)` of such text, in one call. */
+function changeAscii(
+  { bytes, offsets, nulls }: StrVector,
+  { from, to }: Evaluation,
+  change: (text: string) => string,
+): StrVector {
+  const first = offsets[from]!;
+  const moved = new Uint32Array(to + 1);
+  for (let i = from; i <= to; i++) moved[i] = offsets[i]! - first;
+  const changed = new Uint8Array(moved[to]!);
+  encoder.encodeInto(change(decoder.decode(bytes.subarray(first, offsets[to]))), changed);
+  return {
+    kind: 'str',
+    offsets: moved,
+    bytes: changed,
+    nulls: nulls && Uint8Array.from(nulls.subarray(0, (to + 7) >> 3)),
+    nullCount: nulls === undefined ? 0 : -1,
+  };
+}
 
 /** `lower` and `upper`: bytewise for ASCII strings, and by Unicode's rules otherwise. */
 function changeCase(name: 'lower' | 'upper', description: string): ScalarFunction {
@@ -80,8 +116,10 @@ function changeCase(name: 'lower' | 'upper', description: string): ScalarFunctio
     trend: 'none',
     neverFails: true,
     result: sameText,
-    evaluate: ([text], rows) =>
-      mapTexts(text!.vector, rows, (builder, bytes, start, end) => {
+    evaluate([text], rows) {
+      const { vector } = text!;
+      if (vector.kind === 'str' && areAscii(vector, rows)) return changeAscii(vector, rows, change);
+      return mapTexts(vector, rows, (builder, bytes, start, end) => {
         let ascii = true;
         for (let i = start; i < end; i++) ascii &&= bytes[i]! < 0x80;
         if (!ascii) {
@@ -90,7 +128,8 @@ function changeCase(name: 'lower' | 'upper', description: string): ScalarFunctio
         }
         builder.append(bytes, start, end);
         builder.flipLast(end - start, first);
-      }),
+      });
+    },
   };
 }
 
@@ -177,30 +216,24 @@ const substr: ScalarFunction = {
   neverFails: true,
   result: ([text, ...numbers]) =>
     isText(text!) && numbers.every(isNumber) ? typeOf(text!) : undefined,
-  evaluate([text, position, count], { from, to }) {
-    const { vector } = text!;
-    const positions = asNumbers(position!.vector, from, to);
-    const counts = count === undefined ? undefined : asNumbers(count.vector, from, to);
-    const builder = new TextBuilder(from, to, vector.kind === 'str' ? vector.bytes.length : 0);
-    for (let i = from; i < to; i++) {
-      const first = Math.trunc(positions[i]!);
-      const most = counts === undefined ? Infinity : Math.trunc(counts[i]!);
-      if (vector.kind !== 'str' || isNullString(vector, i) || first !== first || most !== most) {
-        builder.endNull();
-        continue;
-      }
-      const end = vector.offsets[i + 1]!;
-      let start = vector.offsets[i]!;
-      const skipped = first > 0 ? first - 1 : characters(vector.bytes, start, end) + first;
-      if (first !== 0 && skipped >= 0) {
-        start = afterCharacters(vector.bytes, start, end, skipped);
-        builder.append(vector.bytes, start, afterCharacters(vector.bytes, start, end, most));
-      }
-      builder.end();
-    }
-    return builder.finish();
-  },
+  evaluate: (args, rows) =>
+    writeRows(args, rows, (builder, text, position, count) =>
+      writeCharacters(builder, text, position.integer, args.length > 2 ? count.integer : Infinity),
+    ),
 };
+
+/** Appends at most `most` characters from the position `first`, which counts from the end if it is negative. */
+function writeCharacters(builder: TextBuilder, text: Operand, first: number, most: number): void {
+  const { bytes, end } = text;
+  const skipped = first > 0 ? first - 1 : characters(bytes, text.start, end) + first;
+  if (first === 0 || skipped < 0) return;
+  const start = afterCharacters(bytes, text.start, end, skipped);
+  builder.append(
+    bytes,
+    start,
+    most >= end - start ? end : afterCharacters(bytes, start, end, most),
+  );
+}
 
 /** The byte offset after `count` characters, at most `end`. */
 export function afterCharacters(

@@ -1,7 +1,8 @@
 /** The constants of `x in (…)` as a set, which is built once for a program. */
-import { SqlType, countWork, type TagValue } from '@tdnode/common';
+import { SqlType, countWork, isNullString, type StrVector, type TagValue } from '@tdnode/common';
 import type { Program, Step } from '@tdnode/contracts';
 import { keyOf, type Key } from '../functions/value-key.ts';
+import { Dictionary } from '../operators/dictionary.ts';
 import { jsonValueOf, type JsonValue } from './json-value.ts';
 
 /** The work of adding a value to a set. */
@@ -24,6 +25,7 @@ export class ValueList {
   /** The result of `in` for any other value: 0, or NaN (NULL) if the list has a NULL. */
   readonly outside: number = 0;
   readonly #keys = new Set<Key | boolean>();
+  #strings: Dictionary | undefined;
 
   constructor(items: readonly Step[], isOfJson: boolean) {
     countWork(items.length * ITEM_UNITS);
@@ -42,6 +44,24 @@ export class ValueList {
   test(value: JsonValue): number {
     return this.#keys.has(listKey(value)) ? 1 : this.outside;
   }
+
+  /** Writes the result of `in` for rows `[from, to)`, at the same indexes of `into`. */
+  testStrings(vector: StrVector, from: number, to: number, into: Float64Array): void {
+    const listed = (this.#strings ??= dictionaryOf(this.values));
+    const { bytes, offsets } = vector;
+    for (let row = from; row < to; row++) {
+      const isListed = listed.number(bytes, offsets[row]!, offsets[row + 1]!, false) >= 0;
+      if (isNullString(vector, row)) into[row] = NaN;
+      else into[row] = isListed ? 1 : this.outside;
+    }
+  }
+}
+
+function dictionaryOf(values: readonly Value[]): Dictionary {
+  const dictionary = new Dictionary();
+  for (const value of values)
+    if (value instanceof Uint8Array) dictionary.number(value, 0, value.length, true);
+  return dictionary;
 }
 
 /** In JSON, true and false are not numbers. */

@@ -1,4 +1,4 @@
-import type { Batch, TagValue, Vector } from '@tdnode/common';
+import type { Batch, CodedColumn, TagValue, Vector } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
 import type { BlockRows } from '../operators/project.ts';
 import type { SortColumn } from '../physical/nodes.ts';
@@ -9,8 +9,14 @@ import { SPARE_TOP_ROWS } from '../tuning/thresholds.ts';
 /** The key columns of some rows. A column without a vector has one value in all rows. */
 export interface KeySource {
   readonly vectorOf: (column: number) => Vector | undefined;
+  /** A column as a dictionary, if the source has one for it. */
+  readonly dictionaryOf?: (column: number) => CodedColumn | undefined;
   readonly values: readonly TagValue[];
 }
+
+const NO_ORDERS = new Int8Array(0);
+/** In place of -1, 0 or 1. */
+const NOT_COMPARED = 2;
 
 /** One key of the threshold. */
 interface Bound {
@@ -32,6 +38,8 @@ export class TopFilter {
   #before = new Uint32Array(0);
   #tied = new Uint32Array(0);
   #beforeCount = 0;
+  /** For each value of a dictionary, how it compares with the threshold. */
+  #orders = NO_ORDERS;
 
   constructor(keys: readonly SortColumn[], count: number) {
     this.#keys = keys;
@@ -91,13 +99,16 @@ export class TopFilter {
     this.#beforeCount = 0;
     for (const bound of this.#threshold) {
       const { key, value } = bound;
-      const vector = source.vectorOf(key.column);
+      // A number is compared as fast as its code would be looked up.
+      const coded = bound.vector.kind === 'str' ? source.dictionaryOf?.(key.column) : undefined;
+      const vector = coded ?? source.vectorOf(key.column);
       if (vector === undefined) {
         const difference = compareValues(key, source.values[key.column]!, value);
         if (difference < 0) this.#before.set(tied.subarray(0, count), this.#beforeCount);
         if (difference < 0) this.#beforeCount += count;
         if (difference !== 0) break;
-      } else if (vector.kind === 'f64' && typeof value === 'number')
+      } else if (vector.kind === 'coded') count = this.#splitCoded(bound, vector, count);
+      else if (vector.kind === 'f64' && typeof value === 'number')
         count = this.#splitNumbers(key, vector.data, value, count);
       else count = this.#split(bound, vector, count);
       if (count === 0) break;
@@ -114,6 +125,24 @@ export class TopFilter {
       const difference = compareByKey(key, vector, row, bound, 0);
       if (difference < 0) this.#before[this.#beforeCount++] = row;
       else if (difference === 0) tied[left++] = row;
+    }
+    return left;
+  }
+
+  /** The same, comparing each value of the dictionary at most once. */
+  #splitCoded({ key, vector: bound }: Bound, coded: CodedColumn, count: number): number {
+    const { values, size, codes } = coded;
+    if (this.#orders.length < size) this.#orders = new Int8Array(2 * size);
+    const orders = this.#orders.fill(NOT_COMPARED, 0, size);
+    const tied = this.#tied;
+    let left = 0;
+    for (let i = 0; i < count; i++) {
+      const row = tied[i]!;
+      const code = codes[row]!;
+      if (orders[code] === NOT_COMPARED)
+        orders[code] = Math.sign(compareByKey(key, values, code, bound, 0));
+      if (orders[code]! < 0) this.#before[this.#beforeCount++] = row;
+      else if (orders[code] === 0) tied[left++] = row;
     }
     return left;
   }

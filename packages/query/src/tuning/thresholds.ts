@@ -127,6 +127,12 @@ export const FEW_ROWS_PER_TABLE = new Threshold(256, 0, 1_000_000);
 export const MAX_TOP_BYTES = new Threshold(32 * MIB, 0, Infinity);
 /** From this many tests of one column on, a lookup in a list is cheaper. */
 export const MIN_LIST_LENGTH = new Threshold(16, 2, 1_000_000);
+/** Expressions and filters ask blocks with at least this many rows for dictionaries. */
+export const MIN_CODED_ROWS = new Threshold(32, 1, Infinity);
+/** For fewer rows, a computed vector is a new array, and not one that is borrowed from the kernels. */
+export const MIN_BORROWED_ROWS = new Threshold(16, 1, Infinity);
+/** If a block has this many rows for each one that is returned, strings are taken from their dictionary. */
+export const ROWS_PER_PICKED_STRING = new Threshold(4, 0, Infinity);
 /** An `or` with fewer parts tests each table against all of them. */
 export const MIN_ALTERNATIVES = new Threshold(32, 2, Infinity);
 /** The most rows that are appended at a time if any column is a string, since strings may be long. */

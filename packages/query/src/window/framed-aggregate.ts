@@ -20,7 +20,7 @@ import { concatColumn } from '../operators/vectors.ts';
 import type { Frames } from './frames.ts';
 import { mergedFrames } from './merged-frames.ts';
 import { copiesOf, rankedFrames } from './ranked-frames.ts';
-import { loops } from '../scalar/arithmetic.ts';
+import { applyOperator } from '../scalar/arithmetic.ts';
 import { countValues } from '../functions/ranges.ts';
 import { FRAMES_PER_STEP, MIN_TREE_OVERLAP } from '../tuning/thresholds.ts';
 
@@ -49,7 +49,9 @@ export function* framedAggregate(
   if (name !== 'sum' && name !== 'avg') return yield* byAggregator(call, input, frames, type);
   const sums = slide(input.data, frames, 'sum');
   if (sums === undefined) return yield* byAggregator(call, input, frames, type);
-  if (name === 'avg') loops['/'](sums, counts(input, frames), sums, 0);
+  // A frame without values has no sum, and so no mean.
+  const all = { out: sums, from: 0, to: sums.length };
+  if (name === 'avg') applyOperator('/', sums, counts(input, frames), all, Infinity);
   return numbers(sums);
 }
 

@@ -2,7 +2,7 @@
 import { SqlType } from '@tdnode/common';
 import type { BindContext } from '../../bind/context.ts';
 import type { Expr } from '../../logical/expr.ts';
-import type { ArithmeticOperator } from '../../scalar/postgres/checked-arithmetic.ts';
+import type { ArithmeticOperator } from '../../scalar/arithmetic.ts';
 import type { ValueType } from '../../scalar/scalar-function.ts';
 import { BIGINT, DOUBLE, INT, NUMERIC, areUnsigned } from '../../scalar/value-types.ts';
 import { coerced } from './coercion.ts';

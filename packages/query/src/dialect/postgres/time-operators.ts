@@ -3,7 +3,7 @@ import { ticksPerSecond } from '@tdnode/common';
 import type { BindContext } from '../../bind/context.ts';
 import { inStorageType } from '../../bind/storage-types.ts';
 import type { Expr } from '../../logical/expr.ts';
-import type { ArithmeticOperator } from '../../scalar/postgres/checked-arithmetic.ts';
+import type { ArithmeticOperator } from '../../scalar/arithmetic.ts';
 import { readInterval } from '../../scalar/postgres/read-interval.ts';
 import { isIntegerText } from '../../scalar/postgres/read-value.ts';
 import type { ValueType } from '../../scalar/scalar-function.ts';

@@ -51,7 +51,7 @@ function run(
       : stored;
   const scan =
     'scan' in work
-      ? withComputed(withShortBlocks(source, work), work.scan.columns, work.filter)
+      ? withComputed(withShortBlocks(source, work), work.scan.columns, work.filter, true)
       : source;
   switch (work.kind) {
     case 'rows': {

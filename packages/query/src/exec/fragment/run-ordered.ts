@@ -1,8 +1,8 @@
-import type { TagValue, Vector } from '@tdnode/common';
+import type { TagValue } from '@tdnode/common';
 import type { RowsFragment } from '@tdnode/contracts';
 import { BlockRowsFinder } from '../../operators/block-rows.ts';
 import { Heap } from '../../operators/heap.ts';
-import { Projector } from '../../operators/project.ts';
+import { Projector, type BlockColumns } from '../../operators/project.ts';
 import type { BlockCursor, Scan, ScanBlock } from '../../scan.ts';
 import type { QueryMemory } from '../host/query-memory.ts';
 import { runRows } from './run-rows.ts';
@@ -28,7 +28,7 @@ class TableReader {
   /** Times of the block's rows. */
   ts: Float64Array = new Float64Array(0);
   /** The projector's inputs from the block and the table, computed on first use. */
-  vectors: readonly (Vector | undefined)[] | undefined;
+  vectors: BlockColumns | undefined;
   values: readonly TagValue[] | undefined;
 
   constructor(fragment: RowsFragment, filtered: FilteredTable, scan: Scan) {
@@ -173,7 +173,7 @@ function* mergeReaders(
     const reader = heap.pop();
     if (reader === undefined) break;
     reader.values ??= projector.valuesOf(reader.filtered.table);
-    reader.vectors ??= projector.vectorsOf(reader.block!);
+    reader.vectors ??= projector.vectorsOf(reader.block!, reader.count);
     const end = reader.runEnd(
       heap.peek()?.time ?? far,
       Math.min(projector.remainingCapacity, left),

@@ -114,7 +114,7 @@ function* appendRows(
   values: readonly TagValue[],
 ): Generator<Uint8Array | undefined> {
   const { projector } = run;
-  const vectors = projector.vectorsOf(block);
+  const vectors = projector.vectorsOf(block, Math.min(rows.count, run.leftOfTable));
   const selection = run.spec.descending ? reversed(rows) : rows.selection;
   const base = selection === undefined ? rows.from : 0;
   let at = 0;

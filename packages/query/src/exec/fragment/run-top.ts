@@ -6,6 +6,7 @@
 import { MAX_BATCH_ROWS, encodeBatch, type Claim, type TagValue } from '@tdnode/common';
 import type { RowOutput, RowsFragment, TopRows } from '@tdnode/contracts';
 import { BlockRowsFinder } from '../../operators/block-rows.ts';
+import { shortDictionaryOf } from '../../operators/codes.ts';
 import {
   Projector,
   outputType,
@@ -138,10 +139,14 @@ class TopRun {
     const projector = this.#projector;
     const selection = this.#filter.select(rows, {
       vectorOf: (column) => vectorOfBlock(outputs[column]!, block),
+      dictionaryOf: (column) => {
+        const output = outputs[column]!;
+        return output.kind === 'column' ? shortDictionaryOf(block, output.index) : undefined;
+      },
       values,
     });
     if (selection.length === 0) return;
-    const vectors = projector.vectorsOf(block);
+    const vectors = projector.vectorsOf(block, selection.length);
     for (let from = 0, to; from < selection.length; from = to) {
       to = Math.min(selection.length, from + projector.remainingCapacity);
       projector.append({ selection, from, to }, vectors, values);

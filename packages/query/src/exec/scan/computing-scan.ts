@@ -1,11 +1,12 @@
-import { assert, type CodedColumn, type Vector } from '@tdnode/common';
+import { assert, type CodedColumn, type TagValue, type Vector } from '@tdnode/common';
 import type { Condition, Program, ScanColumn } from '@tdnode/contracts';
+import { markCodes, markRange, wordsOf } from '@tdnode/kernels';
 import { BlockRowsFinder } from '../../operators/block-rows.ts';
+import { mayUseCodes, shortDictionaryOf } from '../../operators/codes.ts';
 import { filterOfTable } from '../../operators/tag-filter.ts';
-import { takeRows } from '../../operators/vectors.ts';
-import { attempt, type ProgramInputs } from '../../scalar/evaluate.ts';
-import { onlyTextColumn, storedColumns } from '../../scalar/program.ts';
+import { storedColumns } from '../../scalar/program.ts';
 import type { Failures } from '../../scalar/scalar-function.ts';
+import { Temporaries } from '../../scalar/temporaries.ts';
 import type {
   BlockCursor,
   ColumnStats,
@@ -13,9 +14,9 @@ import type {
   ScanBlock,
   ScanSpec,
   ScanTable,
-  TextTest,
   ValueRange,
 } from '../../scan.ts';
+import { BlockPrograms, type BlockInputs } from './block-programs.ts';
 import { ForwardingScan } from './forwarding-scan.ts';
 
 /**
@@ -23,28 +24,40 @@ import { ForwardingScan } from './forwarding-scan.ts';
  * fragment's filter, groups, functions and outputs can thus read expressions like stored columns. A
  * computed column is evaluated at most once per block, on first use. A row for which it fails is an
  * error only if it is in the time range and passes the filter.
+ *
+ * With `closesCursors`, the caller promises to close each cursor on every path. Computed numbers then
+ * stay in borrowed memory until the next block, and are not copied.
  */
 export function withComputed(
   scan: Scan,
   columns: readonly ScanColumn[],
   filter: Condition | undefined,
+  closesCursors = false,
 ): Scan {
   return columns.some(({ program }) => program !== undefined)
-    ? new ComputingScan(scan, columns, filter)
+    ? new ComputingScan(scan, columns, filter, closesCursors)
     : scan;
 }
 
 class ComputingScan extends ForwardingScan {
   readonly #programs: ReadonlyMap<number, Program>;
+  readonly #runner = new BlockPrograms();
   /** The stored columns that must be read. */
   readonly #stored: Pick<ScanSpec, 'colIds' | 'columns'>;
   readonly #columns: readonly ScanColumn[];
   readonly #filter: Condition | undefined;
+  readonly #closesCursors: boolean;
 
-  constructor(scan: Scan, columns: readonly ScanColumn[], filter: Condition | undefined) {
+  constructor(
+    scan: Scan,
+    columns: readonly ScanColumn[],
+    filter: Condition | undefined,
+    closesCursors: boolean,
+  ) {
     super(scan);
     this.#columns = columns;
     this.#filter = filter;
+    this.#closesCursors = closesCursors;
     const stored = storedColumns(columns);
     this.#stored = { colIds: stored.map(({ colId }) => colId), columns: stored };
     this.#programs = new Map(
@@ -60,20 +73,27 @@ class ComputingScan extends ForwardingScan {
       columns,
       nullsOnly: undefined,
     });
+    const keeper = this.#closesCursors ? new Temporaries() : undefined;
+    const context: BlockContext = {
+      table,
+      stored,
+      spec,
+      programs: this.#programs,
+      runner: this.#runner,
+      keeper,
+      columns: this.#columns,
+      filter: this.#filter,
+    };
     return {
       next: () => {
+        keeper?.release();
         const block = cursor.next();
-        if (block === undefined) return undefined;
-        return new ComputedBlock(block, {
-          table,
-          stored,
-          spec,
-          programs: this.#programs,
-          columns: this.#columns,
-          filter: this.#filter,
-        });
+        return block && new ComputedBlock(block, context);
       },
-      close: () => cursor.close(),
+      close: () => {
+        keeper?.release();
+        cursor.close();
+      },
     };
   }
 }
@@ -84,6 +104,9 @@ interface BlockContext {
   readonly stored: readonly number[];
   readonly spec: ScanSpec;
   readonly programs: ReadonlyMap<number, Program>;
+  readonly runner: BlockPrograms;
+  /** Has the borrowed memory of the current block's computed columns. */
+  readonly keeper: Temporaries | undefined;
   /** The fragment's columns, by whose positions the filter names them. */
   readonly columns: readonly ScanColumn[];
   readonly filter: Condition | undefined;
@@ -99,12 +122,56 @@ function withoutColumn(condition: Condition, index: number): Condition {
     : condition;
 }
 
+/** The stored columns of a block, by their ids. */
+class StoredInputs implements BlockInputs {
+  readonly rows: number;
+  readonly table: ScanTable;
+  readonly hasCodes: boolean;
+  readonly #block: ScanBlock;
+  readonly #colIds: readonly number[];
+
+  constructor(block: ScanBlock, { table, stored }: BlockContext) {
+    this.rows = block.rows;
+    this.table = table;
+    this.hasCodes = mayUseCodes(block);
+    this.#block = block;
+    this.#colIds = stored;
+  }
+
+  get tableName(): string {
+    return this.table.name;
+  }
+
+  column(colId: number): Vector {
+    return this.#block.column(this.#positionOf(colId));
+  }
+
+  coded(colId: number): CodedColumn | undefined {
+    return shortDictionaryOf(this.#block, this.#positionOf(colId));
+  }
+
+  time(): Float64Array {
+    return this.#block.ts();
+  }
+
+  tag(colId: number): TagValue {
+    return this.table.tag(colId);
+  }
+
+  #positionOf(colId: number): number {
+    const at = this.#colIds.indexOf(colId);
+    assert(at >= 0, 'a program reads columns that were asked for');
+    return at;
+  }
+}
+
 class ComputedBlock implements ScanBlock {
   readonly rows: number;
   readonly tsFirst: number;
   readonly tsLast: number;
   readonly #block: ScanBlock;
   readonly #context: BlockContext;
+  readonly #inputs: BlockInputs;
   readonly #computed: Vector[] = [];
   /** Null for a column that cannot be computed on a dictionary. */
   readonly #coded: (CodedColumn | null)[] = [];
@@ -115,6 +182,7 @@ class ComputedBlock implements ScanBlock {
     this.tsLast = block.tsLast;
     this.#block = block;
     this.#context = context;
+    this.#inputs = new StoredInputs(block, context);
   }
 
   get stride(): number {
@@ -128,57 +196,29 @@ class ComputedBlock implements ScanBlock {
   column(i: number): Vector {
     const colId = this.#context.spec.colIds[i]!;
     const program = this.#context.programs.get(colId);
-    if (program === undefined) return this.#stored(colId);
-    if (this.#computed[i] !== undefined) return this.#computed[i];
-    const coded = this.coded(i);
-    return (this.#computed[i] =
-      coded === undefined
-        ? this.#compute(colId, program)
-        : takeRows(coded.values, coded.codes.subarray(0, this.rows)));
+    if (program === undefined) return this.#inputs.column(colId);
+    return (this.#computed[i] ??= this.#compute(colId, program));
   }
 
   coded(i: number): CodedColumn | undefined {
-    const program = this.#context.programs.get(this.#context.spec.colIds[i]!);
+    const colId = this.#context.spec.colIds[i]!;
+    const program = this.#context.programs.get(colId);
     if (program === undefined) return this.#block.coded?.(this.#storedAt(i));
-    if (this.#coded[i] === undefined) this.#coded[i] = this.#computeCoded(program) ?? null;
+    if (this.#coded[i] === undefined) this.#coded[i] = this.#computeCoded(colId, program) ?? null;
     return this.#coded[i] ?? undefined;
   }
 
-  /** Evaluates a function of one coded column once for each of its values. */
-  #computeCoded(program: Program): CodedColumn | undefined {
-    const colId = onlyTextColumn(program);
-    const input =
-      colId === undefined ? undefined : this.#block.coded?.(this.#context.stored.indexOf(colId));
-    if (input === undefined || input.size > this.rows) return undefined;
-    const { vector, failures } = attempt(
-      program,
-      this.#inputs(() => input.values),
-      0,
-      input.size,
-    );
-    // Only the rows can tell whether a failure matters.
-    return failures === undefined ? { ...input, values: vector } : undefined;
-  }
-
-  #inputs(column: ProgramInputs['column']): ProgramInputs {
-    const { table } = this.#context;
-    return {
-      column,
-      time: () => this.#block.ts(),
-      tag: (tag) => table.tag(tag),
-      tableName: table.name,
-    };
-  }
-
   #compute(colId: number, program: Program): Vector {
-    const { vector, failures } = attempt(
-      program,
-      this.#inputs((input) => this.#stored(input)),
-      0,
-      this.rows,
-    );
+    const { runner, keeper } = this.#context;
+    const { vector, failures } = runner.rows(program, this.#inputs, keeper);
     if (failures !== undefined) this.#checkUnreached(colId, failures);
     return vector;
+  }
+
+  #computeCoded(colId: number, program: Program): CodedColumn | undefined {
+    const result = this.#context.runner.coded(program, this.#inputs);
+    if (result?.failures !== undefined) this.#checkUnreached(colId, result.failures);
+    return result?.column;
   }
 
   /** Throws the failure of the first row that reaches the column. */
@@ -215,28 +255,20 @@ class ComputedBlock implements ScanBlock {
   }
 
   test(i: number, range: ValueRange, bits: Int32Array): boolean {
-    const at = this.#storedAt(i);
-    return at >= 0 && this.#block.test?.(at, range, bits) === true;
+    const { spec, programs, runner } = this.#context;
+    const program = programs.get(spec.colIds[i]!);
+    if (program === undefined) return this.#block.test?.(this.#storedAt(i), range, bits) === true;
+    const coded = this.#inputs.hasCodes && runner.prefersCodes(program) ? this.coded(i) : undefined;
+    if (coded?.values.kind !== 'f64') return false;
+    const { values, size, codes } = coded;
+    const passing = { bits: new Int32Array(wordsOf(size)), from: 0, to: size };
+    markRange(values.data, range.low, range.high, passing);
+    markCodes(codes, passing.bits, size, { bits, from: 0, to: this.rows });
+    return true;
   }
 
-  lacks(i: number, text: Uint8Array): boolean {
-    const at = this.#storedAt(i);
-    return at >= 0 && this.#block.lacks?.(at, text) === true;
-  }
-
-  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
-    const at = this.#storedAt(i);
-    return at >= 0 && this.#block.mark?.(at, isWanted, mask) === true;
-  }
-
-  /** The position of column `i` in the underlying block; -1 if it is computed. */
+  /** The position of column `i` in the underlying block, which must not be computed. */
   #storedAt(i: number): number {
     return this.#context.stored.indexOf(this.#context.spec.colIds[i]!);
-  }
-
-  #stored(colId: number): Vector {
-    const at = this.#context.stored.indexOf(colId);
-    assert(at >= 0, 'a program reads columns that were asked for');
-    return this.#block.column(at);
   }
 }

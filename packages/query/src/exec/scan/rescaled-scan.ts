@@ -1,4 +1,4 @@
-import { SqlType, type TagValue, type Vector } from '@tdnode/common';
+import { SqlType, type CodedColumn, type TagValue, type Vector } from '@tdnode/common';
 import type { FeedPosition, Rescaling, TableSelector, TimeRange } from '@tdnode/contracts';
 import { ColumnBuilder } from '../../column-builder.ts';
 import { valueOf } from '../../functions/cells.ts';
@@ -10,6 +10,7 @@ import type {
   ScanSpec,
   ScanTable,
   TagTest,
+  ValueRange,
 } from '../../scan.ts';
 import { FinerTimes } from '../../types/finer-times.ts';
 import { ForwardingScan } from './forwarding-scan.ts';
@@ -150,6 +151,14 @@ class RescaledBlock implements ScanBlock {
   column(i: number): Vector {
     if (!this.#isTime(i)) return this.#block.column(i);
     return (this.#converted[i] ??= this.#finerColumn(this.#block.column(i)));
+  }
+
+  coded(i: number): CodedColumn | undefined {
+    return this.#isTime(i) ? undefined : this.#block.coded?.(i);
+  }
+
+  test(i: number, range: ValueRange, bits: Int32Array): boolean {
+    return !this.#isTime(i) && this.#block.test?.(i, range, bits) === true;
   }
 
   stats(i: number): ColumnStats | undefined {

@@ -1,6 +1,8 @@
-import { MAX_BATCH_ROWS, isStringType, type Vector } from '@tdnode/common';
-import type { Condition, Fragment } from '@tdnode/contracts';
+import { MAX_BATCH_ROWS, isStringType, type CodedColumn, type Vector } from '@tdnode/common';
+import type { Condition, Fragment, ScanColumn } from '@tdnode/contracts';
+import { shortDictionaryOf } from '../../operators/codes.ts';
 import { sliceVector } from '../../operators/vectors.ts';
+import { columnPartsOf } from '../../scalar/column-parts.ts';
 import { READ_UNITS, RowCost, rowsPerPart } from '../../scalar/cost.ts';
 import type { BlockCursor, Scan, ScanBlock, ScanSpec, ScanTable } from '../../scan.ts';
 import { ForwardingScan } from './forwarding-scan.ts';
@@ -26,7 +28,7 @@ export function withShortBlocks(scan: Scan, fragment: Fragment): Scan {
   const cost = rowCostOf(fragment);
   const isCheap =
     rowsPerPart(cost.units) === MAX_BATCH_ROWS && cost.columns.size + cost.tags.size === 0;
-  return isCheap ? scan : new ShortBlocks(scan, cost);
+  return isCheap ? scan : new ShortBlocks(scan, cost, fragment.scan.columns);
 }
 
 /** The work that a fragment's expressions and patterns do per row. */
@@ -51,28 +53,67 @@ export function rowCostOf({ scan, filter }: Extract<Fragment, { scan: unknown }>
   return cost;
 }
 
+/** The work that remains for each row if some string columns have dictionaries. */
+interface CodedCost {
+  readonly colIds: ReadonlySet<number>;
+  readonly perRow: RowCost;
+}
+
+function codedCostOf(columns: readonly ScanColumn[], whole: RowCost): CodedCost {
+  const colIds = new Set(whole.columns.keys());
+  const perRow = new RowCost();
+  for (const { program } of columns) {
+    if (program === undefined) continue;
+    const parts = columnPartsOf(program).filter(({ isOfStrings }) => isOfStrings);
+    for (const { colId } of parts) colIds.add(colId);
+    perRow.addProgram(program, parts);
+  }
+  return { colIds, perRow };
+}
+
 class ShortBlocks extends ForwardingScan {
   readonly #cost: RowCost;
+  readonly #columns: readonly ScanColumn[];
+  #codedCost: CodedCost | undefined;
 
-  constructor(scan: Scan, cost: RowCost) {
+  constructor(scan: Scan, cost: RowCost, columns: readonly ScanColumn[]) {
     super(scan);
     this.#cost = cost;
+    this.#columns = columns;
+  }
+
+  /** The most rows of a block to evaluate at a time. Each takes `tagUnits` for the table's tags. */
+  #maxRowsOf(block: ScanBlock, colIds: readonly number[], tagUnits: number): number {
+    const { rows } = block;
+    const dictionaryOf = (colId: number): CodedColumn | undefined =>
+      colIds.includes(colId) ? shortDictionaryOf(block, colIds.indexOf(colId)) : undefined;
+    const stringsOf = (colId: number): Vector | CodedColumn | undefined =>
+      colIds.includes(colId)
+        ? (dictionaryOf(colId) ?? block.column(colIds.indexOf(colId)))
+        : undefined;
+    const units = tagUnits + this.#cost.unitsOver(rows, stringsOf);
+    const maxRows = rowsPerPart(units);
+    if (maxRows >= rows) return maxRows;
+    this.#codedCost ??= codedCostOf(this.#columns, this.#cost);
+    let values = 0;
+    for (const colId of this.#codedCost.colIds) {
+      const dictionary = dictionaryOf(colId);
+      // This column's strings are processed row by row.
+      if (dictionary === undefined) return maxRows;
+      values = Math.max(values, dictionary.size);
+    }
+    const perRow = tagUnits + this.#codedCost.perRow.unitsOver(rows, stringsOf);
+    // The work on dictionaries cannot be divided, so it helps only if the block stays whole.
+    return rowsPerPart(perRow + (units * values) / rows) >= rows ? rows : maxRows;
   }
 
   override open(table: ScanTable, spec: ScanSpec): BlockCursor {
     const cursor = this.scan.open(table, spec);
-    const cost = this.#cost;
     let tagUnits = 0;
-    for (const [colId, perByte] of cost.tags) {
+    for (const [colId, perByte] of this.#cost.tags) {
       const value = table.tag(colId);
       if (value instanceof Uint8Array) tagUnits += value.length * perByte;
     }
-    const unitsOf = (whole: ScanBlock): number =>
-      tagUnits +
-      cost.unitsOver(whole.rows, (colId) => {
-        const at = spec.colIds.indexOf(colId);
-        return at < 0 ? undefined : whole.column(at);
-      });
     let maxRows = 0;
     let block: ScanBlock | undefined;
     let left = 0;
@@ -81,7 +122,7 @@ class ShortBlocks extends ForwardingScan {
         if (left === 0) {
           block = cursor.next();
           left = block?.rows ?? 0;
-          if (block !== undefined) maxRows = rowsPerPart(unitsOf(block));
+          if (block !== undefined) maxRows = this.#maxRowsOf(block, spec.colIds, tagUnits);
         }
         if (block === undefined || (left === block.rows && left <= maxRows)) {
           left = 0;
@@ -133,6 +174,11 @@ class PartOfBlock implements ScanBlock {
       this.#from,
       this.#from + this.rows,
     ));
+  }
+
+  coded(i: number): CodedColumn | undefined {
+    const whole = this.#block.coded?.(i);
+    return whole && { ...whole, codes: whole.codes.subarray(this.#from, this.#from + this.rows) };
   }
 
   /** The whole block's statistics do not apply to a part of it. */

@@ -2,6 +2,7 @@
 import {
   POWERS_OF_TEN,
   SqlType,
+  f64Vector,
   isFloatType,
   isUnsignedType,
   postgresTypeOf,
@@ -11,8 +12,9 @@ import {
 import { ColumnBuilder } from '../../column-builder.ts';
 import { valueAt } from '../../functions/extreme.ts';
 import { asNumbers } from '../../functions/ranges.ts';
-import { loops } from '../arithmetic.ts';
+import { applyOperator, type ArithmeticOperator } from '../arithmetic.ts';
 import { EXACT_OPERATORS } from '../integers.ts';
+import { newTarget, numbersOf } from '../numbers.ts';
 import type {
   Argument,
   ArgumentType,
@@ -25,8 +27,6 @@ import { monotonicIn } from '../trend.ts';
 import { divisionByZero, outOfRange } from '../../types/data-errors.ts';
 import { INTERNAL } from './internal.ts';
 import { roundToEven } from '../../types/round-to-even.ts';
-
-export type ArithmeticOperator = '+' | '-' | '*' | '/' | '%';
 
 /** Below this, a decimal that is scaled to an integer can be told from its neighbours. */
 const MAX_SCALED = 2 ** 51;
@@ -105,11 +105,11 @@ function correctDecimals(
   op: ArithmeticOperator,
   [left, right, result]: readonly [Float64Array, Float64Array, Float64Array],
   places: number,
-  from: number,
+  { from, to }: Evaluation,
 ): void {
   const scale = 10 ** places;
   const isQuotient = op === '/';
-  for (let row = from; row < result.length; row++) {
+  for (let row = from; row < to; row++) {
     const x = Math.round(left[row]! * scale);
     const y = Math.round(right[row]! * scale);
     const scaled = result[row]! * scale;
@@ -134,6 +134,7 @@ function operator(op: ArithmeticOperator, trend: ScalarFunction['trend']): Scala
     trend,
     overTime: OPERATOR_SHAPES[op],
     neverFails,
+    isVectorized: op !== '%',
     evaluate(args, evaluation) {
       const [a, b, places] = args as readonly [Argument, Argument, Argument?];
       const { from, to, type } = evaluation;
@@ -142,13 +143,18 @@ function operator(op: ArithmeticOperator, trend: ScalarFunction['trend']): Scala
         const exact = EXACT_OPERATORS[op].evaluate(args, evaluation);
         return sqlTypes[type].width === 8 ? exact : toIntegers(exact, evaluation);
       }
-      const left = asNumbers(a.vector, from, to);
-      const right = asNumbers(b.vector, from, to);
-      const result = new Float64Array(to);
-      loops[op](left, right, result, from);
-      if (places !== undefined)
-        correctDecimals(op, [left, right, result], Number(places.constant), from);
-      return toFloats(result, evaluation);
+      const target = newTarget(evaluation);
+      const left = numbersOf(a, evaluation);
+      const right = numbersOf(b, evaluation);
+      const isFinal = type === SqlType.DOUBLE && places === undefined;
+      if (isFinal && !applyOperator(op, left, right, target, Number.MAX_VALUE))
+        return f64Vector(target.out);
+      applyOperator(op, left, right, target, Infinity);
+      if (places !== undefined) {
+        const operands = [asNumbers(a.vector, from, to), asNumbers(b.vector, from, to)] as const;
+        correctDecimals(op, [...operands, target.out], Number(places.constant), evaluation);
+      }
+      return toFloats(target.out, evaluation);
     },
   };
 }

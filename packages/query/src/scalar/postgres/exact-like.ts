@@ -2,6 +2,7 @@ import { TaosError, matchesLike, withEscape } from '@tdnode/common';
 import { literalText } from '../literals.ts';
 import { measureRows, type Operand } from '../operands.ts';
 import type { Evaluation, ScalarFunction } from '../scalar-function.ts';
+import { markLike, truthsOf } from '../text-search.ts';
 import { INTERNAL } from './internal.ts';
 
 /**
@@ -16,12 +17,12 @@ export const exactLike: ScalarFunction = {
   trend: 'none',
   neverFails: (args) => args.length === 2,
   evaluate([texts, patterns, escape], evaluation) {
+    if (escape === undefined) {
+      const like = { pattern: patterns!.constant as Uint8Array, characters: true, isExact: true };
+      return truthsOf(texts!.vector, evaluation, (strings, rows) => markLike(strings, like, rows));
+    }
     const matches = (pattern: Uint8Array, { bytes, start, end }: Operand): number =>
       Number(matchesLike(pattern, { bytes, from: start, to: end }, true, true));
-    if (escape === undefined)
-      return measureRows([texts!], evaluation, (text) =>
-        matches(patterns!.constant as Uint8Array, text),
-      );
     const character = literalText(escape.constant!);
     return measureRows([texts!, patterns!], evaluation, (text, pattern) =>
       matches(unescaped(pattern, character, evaluation), text),

@@ -300,9 +300,12 @@ function fromFields(
       for (let row = from; row < to; row++) {
         if (Number.isNaN(a![row]! + b![row]! + c![row]!)) continue;
         const value = combine(a![row]!, b![row]!, c![row]!);
-        if (value === undefined)
-          fail(row, () => outOfRange(`(${a![row]}, ${b![row]}, ${c![row]})`, type));
-        else data[row] = value;
+        if (value !== undefined) {
+          data[row] = value;
+          continue;
+        }
+        const given = `(${a![row]}, ${b![row]}, ${c![row]})`;
+        fail(row, () => outOfRange(given, type));
       }
       return { kind: 'f64', data, nullCount: -1 };
     },
