@@ -2,6 +2,7 @@
 import type { Operand, RowWriter } from './operands.ts';
 import { measureRows, writeRows } from './operands.ts';
 import type { ScalarDoc, ScalarFunction, ValueType } from './scalar-function.ts';
+import type { TextBuilder } from './text-builder.ts';
 import { afterCharacters, characters } from './texts.ts';
 import { BIGINT, BOOL, isNumber, isText, typeOf } from './value-types.ts';
 
@@ -85,6 +86,8 @@ export const writeField: RowWriter = (builder, text, delimiter, { integer: n }) 
   let skipped = n - 1;
   if (n < 0) skipped = (length === 0 ? 0 : text.count(delimiter)) + 1 + n;
   if (skipped < 0) return;
+  if (length === 1)
+    return writeFieldAfter(builder, text, delimiter.bytes[delimiter.start]!, skipped);
   // An empty delimiter leaves the whole text as the only field.
   let start = text.start;
   let next = length === 0 ? -1 : text.find(delimiter, start);
@@ -95,6 +98,20 @@ export const writeField: RowWriter = (builder, text, delimiter, { integer: n }) 
   }
   builder.append(text.bytes, start, next < 0 ? text.end : next);
 };
+
+/** Writes the field after so many delimiters of one byte, in one pass. */
+function writeFieldAfter(
+  builder: TextBuilder,
+  { bytes, start, end }: Operand,
+  delimiter: number,
+  skipped: number,
+): void {
+  let first = start;
+  for (let left = skipped; left > 0 && first < end; first++) if (bytes[first] === delimiter) left--;
+  let after = first;
+  while (after < end && bytes[after] !== delimiter) after++;
+  builder.append(bytes, first, after);
+}
 
 const splitPart = part(
   'split_part',

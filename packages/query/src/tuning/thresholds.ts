@@ -129,6 +129,8 @@ export const MAX_TOP_BYTES = new Threshold(32 * MIB, 0, Infinity);
 export const MIN_LIST_LENGTH = new Threshold(16, 2, 1_000_000);
 /** Expressions and filters ask blocks with at least this many rows for dictionaries. */
 export const MIN_CODED_ROWS = new Threshold(32, 1, Infinity);
+/** A computed dictionary of at least this many strings is searched for runs of equal ones. */
+export const MIN_MERGED_VALUES = new Threshold(256, 1, Infinity);
 /** For fewer rows, a computed vector is a new array, and not one that is borrowed from the kernels. */
 export const MIN_BORROWED_ROWS = new Threshold(16, 1, Infinity);
 /** If a block has this many rows for each one that is returned, strings are taken from their dictionary. */

@@ -57,6 +57,12 @@ export const RARE_CASES: readonly FixedCase[] = [
     "select _wstart, count(*) from sl0 where ts >= '2021-01-01' and ts < '2021-01-01 00:05:00' interval(1m) fill(null)",
     `select ${bucket(60)}, count(*) from sl0 where ts >= '2021-01-01' and ts < '2021-01-01 00:05:00' group by 1`,
   ),
+  fixed(['text', 'int'], 'select substr(s, 1, 1), count(*) from sl group by 1'),
+  fixed(['text', 'int'], "select u, i from sl where lower(s) like '%b_' and k = 1"),
+  fixed(
+    ['int'],
+    "select sum(case when s in ('a', 'ab') then i else -i end) from sl where u <> 'b'",
+  ),
   fixed(['int'], 'select count(*) from (select tags g from sa)', 'select count(*) from sa_tables'),
   fixed(
     ['text', 'time', 'int'],

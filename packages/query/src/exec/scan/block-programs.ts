@@ -6,6 +6,7 @@ import { ProgramRun, type ProgramInputs, type Result } from '../../scalar/evalua
 import type { Argument, Failure, Failures } from '../../scalar/scalar-function.ts';
 import { Temporaries } from '../../scalar/temporaries.ts';
 import type { ScanTable } from '../../scan.ts';
+import { DistinctRuns } from './distinct-runs.ts';
 
 /** A block of one table, as programs read it. */
 export interface BlockInputs extends ProgramInputs {
@@ -24,13 +25,17 @@ export interface CodedResult {
   readonly failures: Failures | undefined;
 }
 
+type StepResult = Result & { readonly type: SqlType };
+
 /** The results of a part for the values of one dictionary. They own their memory. */
 interface PartResults {
   readonly values: Vector;
   readonly size: number;
   readonly table: ScanTable;
   /** By the position of the step. */
-  readonly steps: ReadonlyMap<number, Result & { readonly type: SqlType }>;
+  readonly steps: ReadonlyMap<number, StepResult>;
+  /** A shorter form of the program's result, found on first use. Null if it has none. */
+  runs?: DistinctRuns | null;
 }
 
 /**
@@ -52,10 +57,14 @@ export class BlockPrograms {
     const part = block.hasCodes ? wholePartOf(program) : undefined;
     const input = part && block.coded(part.colId);
     if (part === undefined || input === undefined) return undefined;
-    const [result] = this.#resultsOf(program, part, input, block).steps.values();
+    const { size, codes } = input;
+    const results = this.#resultsOf(program, part, input, block);
+    const [result] = results.steps.values();
+    const { vector: values, failures } = result!;
+    if (results.runs === undefined) results.runs = DistinctRuns.of(values, size) ?? null;
     return {
-      column: { kind: 'coded', values: result!.vector, size: input.size, codes: input.codes },
-      failures: failuresOfRows(result!.failures, input.codes, block.rows),
+      column: results.runs?.column(codes, block.rows) ?? { kind: 'coded', values, size, codes },
+      failures: failuresOfRows(failures, codes, block.rows),
     };
   }
 
@@ -134,7 +143,7 @@ function runOnValues(
   try {
     const run = new ProgramRun(program, inputs, { from: 0, to: size }, temporaries);
     run.compute(part.results);
-    const steps = new Map<number, Result & { readonly type: SqlType }>();
+    const steps = new Map<number, StepResult>();
     for (const at of part.results) {
       const { type, vector, failures } = run.valueAt(at);
       steps.set(at, { type, vector: temporaries.keep(vector, size), failures });

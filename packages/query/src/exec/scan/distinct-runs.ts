@@ -1,0 +1,49 @@
+import type { CodedColumn, Vector } from '@tdnode/common';
+import { sameRowsEnd, takeRows } from '../../operators/vectors.ts';
+import { MIN_MERGED_VALUES } from '../../tuning/thresholds.ts';
+
+/** Finding runs pays only if they have this many values on average. */
+const MIN_RUN_VALUES = 16;
+
+/**
+ * A dictionary of strings in which each run of equal values has become one. Stored dictionaries are
+ * sorted, so a prefix or a field of thousands of strings has a few long runs, and a group has to
+ * be looked up only for each run.
+ */
+export class DistinctRuns {
+  readonly #values: Vector;
+  readonly #size: number;
+  /** The new code for each old one. */
+  readonly #codes: Int32Array;
+
+  private constructor(values: Vector, size: number, codes: Int32Array) {
+    this.#values = values;
+    this.#size = size;
+    this.#codes = codes;
+  }
+
+  /** Undefined if the dictionary is short, or would not become far shorter. */
+  static of(values: Vector, size: number): DistinctRuns | undefined {
+    // A number is looked up as fast as it is compared.
+    if (values.kind !== 'str' || size < MIN_MERGED_VALUES.value) return undefined;
+    const vectors = [values];
+    const firsts: number[] = [];
+    const codes = new Int32Array(size);
+    for (let from = 0; from < size;) {
+      if (firsts.length * MIN_RUN_VALUES > size) return undefined;
+      const to = sameRowsEnd(vectors, from, size);
+      codes.fill(firsts.length, from, to);
+      firsts.push(from);
+      from = to;
+    }
+    return new DistinctRuns(takeRows(values, Int32Array.from(firsts)), firsts.length, codes);
+  }
+
+  /** The column of the rows that have these codes in the original dictionary. */
+  column(original: Int32Array, rows: number): CodedColumn {
+    const translation = this.#codes;
+    const codes = new Int32Array(rows);
+    for (let row = 0; row < rows; row++) codes[row] = translation[original[row]!]!;
+    return { kind: 'coded', values: this.#values, size: this.#size, codes };
+  }
+}
