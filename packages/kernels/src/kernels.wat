@@ -480,9 +480,20 @@
 
   ;; Writes the numbers of the bits that are set as 32-bit integers, and returns the address after them.
   (func $listBits (export "listBits") (param $at i32) (param $end i32) (param $out i32) (result i32)
-    (local $word i64) (local $first i32)
+    (local $word i64) (local $first i32) (local $fours v128) (local $wordEnd i32)
     (loop $words
       (local.set $word (i64.load (local.get $at)))
+      ;; A measurement that passes a filter tends to do so for a while.
+      (if (i64.eq (local.get $word) (i64.const -1))
+        (then
+          (local.set $fours (i32x4.add (i32x4.splat (local.get $first)) (v128.const i32x4 0 1 2 3)))
+          (local.set $wordEnd (i32.add (local.get $out) (i32.const 256)))
+          (loop $all
+            (v128.store (local.get $out) (local.get $fours))
+            (local.set $fours (i32x4.add (local.get $fours) (v128.const i32x4 4 4 4 4)))
+            (local.set $out (i32.add (local.get $out) (i32.const 16)))
+            (br_if $all (i32.lt_u (local.get $out) (local.get $wordEnd))))
+          (local.set $word (i64.const 0))))
       (if (i64.ne (local.get $word) (i64.const 0))
         (then
           (loop $ones

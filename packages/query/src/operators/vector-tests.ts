@@ -3,8 +3,8 @@ import type { Vector } from '@tdnode/common';
 import type { Test } from '@tdnode/contracts';
 import { markRange, wordsOf, type RowBits } from '@tdnode/kernels';
 import { asBound, isNull, wideValue } from '../functions/cells.ts';
-import { markEqual, markLike } from '../scalar/text-search.ts';
-import { clearRows, invertRows, markEach } from './row-bits.ts';
+import { markEqual, markLike, unmarkNulls } from '../scalar/text-search.ts';
+import { clearRows, fillRows, invertRows, markEach } from './row-bits.ts';
 
 /** Marks the rows that pass. */
 export function markTest(test: Test, vector: Vector, rows: RowBits): void {
@@ -36,11 +36,12 @@ export function markListed(
 }
 
 function markNulls(vector: Vector, negated: boolean, rows: RowBits): void {
-  if (vector.kind !== 'f64') {
-    markEach(rows, (row) => isNull(vector, row) !== negated);
-    return;
+  if (vector.kind === 'f64') markRange(vector.data, -Infinity, Infinity, rows);
+  else if (vector.kind === 'i64') markEach(rows, (row) => !isNull(vector, row));
+  else {
+    fillRows(rows);
+    unmarkNulls(vector, rows);
   }
-  markRange(vector.data, -Infinity, Infinity, rows);
   if (!negated) invertRows(rows);
 }
 

@@ -45,11 +45,10 @@ export const choose: ScalarFunction = {
     return commonType(resultsOf(args));
   },
   evaluate(args, evaluation) {
-    const { from, to, type } = evaluation;
+    const { from, to } = evaluation;
     const results = resultsOf(args);
-    const numbers = isStringType(type) ? undefined : results.map(exactNumbersOf);
-    if (numbers?.every((one) => one !== undefined) === true)
-      return chooseNumbers(args, numbers, evaluation);
+    const numbers = allNumbersOf(results, evaluation);
+    if (numbers !== undefined) return chooseNumbers(args, numbers, evaluation);
     const chosen = new Uint32Array(to).fill(results.length - 1);
     // In reverse order, so that the first true condition wins.
     for (let c = results.length - 2; c >= 0; c--) {
@@ -68,8 +67,18 @@ export const choose: ScalarFunction = {
   },
 };
 
+/** The values of alternatives, if all are doubles that the result takes as they are. */
+export function allNumbersOf(
+  alternatives: readonly Argument[],
+  { type }: Evaluation,
+): Numbers[] | undefined {
+  if (isStringType(type)) return undefined;
+  const numbers = alternatives.map(exactNumbersOf);
+  return numbers.every((one) => one !== undefined) ? numbers : undefined;
+}
+
 /** `case` with results that are all doubles. */
-function chooseNumbers(
+export function chooseNumbers(
   args: readonly Argument[],
   results: readonly Numbers[],
   evaluation: Evaluation,

@@ -1,12 +1,14 @@
 /** Functions that return one of their arguments: `coalesce`, `nullif`, `if`, `greatest` and their relatives. */
-import { SqlType, isTextType, ticksOfText, timeZone } from '@tdnode/common';
+import { SqlType, f64Vector, isTextType, ticksOfText, timeZone } from '@tdnode/common';
 import type { TagValue, Vector } from '@tdnode/common';
+import { blend, compare, type Numbers, type Outcomes } from '@tdnode/kernels';
 import { isNull } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import { asText, textType } from './cast.ts';
-import { failureOfChoice, pick } from './choices.ts';
+import { allNumbersOf, chooseNumbers, failureOfChoice, pick } from './choices.ts';
 import { orderOf } from './comparisons.ts';
 import { badArgument, literalText } from './literals.ts';
+import { newTarget } from './numbers.ts';
 import type {
   Argument,
   ArgumentType,
@@ -88,8 +90,11 @@ const coalesce: ScalarFunction = {
     }
     return undefined;
   },
+  isVectorized: true,
   result: unifiedType,
   evaluate(args, evaluation) {
+    const numbers = allNumbersOf(args, evaluation);
+    if (numbers !== undefined) return firstKnown(numbers, evaluation);
     const { from, to } = evaluation;
     const vectors = unified(args, evaluation);
     const chosen = new Uint32Array(to);
@@ -101,6 +106,22 @@ const coalesce: ScalarFunction = {
     return pick(vectors, chosen, evaluation, args);
   },
 };
+
+/** A comparison with these outcomes is true unless an operand is NULL. */
+const ALWAYS: Outcomes = { less: 1, equal: 1, greater: 1 };
+
+/** `coalesce` of doubles. */
+function firstKnown(alternatives: readonly Numbers[], evaluation: Evaluation): Vector {
+  const isKnown = newTarget(evaluation);
+  const target = newTarget(evaluation);
+  let otherwise: Numbers = NaN;
+  for (const numbers of alternatives.toReversed()) {
+    compare(ALWAYS, numbers, 0, isKnown);
+    blend(isKnown.out, numbers, otherwise, target);
+    otherwise = target.out;
+  }
+  return f64Vector(target.out);
+}
 
 const nvl2: ScalarFunction = {
   name: 'nvl2',
@@ -142,7 +163,10 @@ const iif: ScalarFunction = {
   failureAt: failureOfChoice,
   result: ([condition, ...results]) =>
     isBool(condition!) || isNumber(condition!) ? unifiedType(results) : undefined,
+  isVectorized: true,
   evaluate([condition, ...results], evaluation) {
+    const numbers = allNumbersOf(results, evaluation);
+    if (numbers !== undefined) return chooseNumbers([condition!, ...results], numbers, evaluation);
     const { from, to } = evaluation;
     const values = asNumbers(condition!.vector, from, to);
     const chosen = new Uint32Array(to);

@@ -11,6 +11,7 @@ import {
   ticksOfStored,
   timeZone,
   type TagValue,
+  type TimeZone,
   type Vector,
 } from '@tdnode/common';
 import type { Program, Step } from '@tdnode/contracts';
@@ -82,6 +83,7 @@ export class ProgramRun {
   readonly rows: Rows;
   readonly temporaries: Temporaries;
   readonly #steps: readonly RunStep[];
+  readonly #zone: TimeZone;
   readonly #values: (Argument | undefined)[] = [];
 
   constructor(program: Program, inputs: ProgramInputs, rows: Rows, temporaries: Temporaries) {
@@ -90,6 +92,7 @@ export class ProgramRun {
     this.rows = rows;
     this.temporaries = temporaries;
     this.#steps = stepsToRun(program);
+    this.#zone = timeZone(program.zone);
   }
 
   /** Sets the value of a step, so that neither it nor the steps that only it reads are computed. */
@@ -155,7 +158,7 @@ export class ProgramRun {
       type,
       bytes,
       precision: this.program.precision,
-      zone: timeZone(step.zone ?? this.program.zone),
+      zone: step.zone === undefined ? this.#zone : timeZone(step.zone),
       temporaries: this.temporaries,
       compiled: (make) => compiledFor(step, make),
       compiledPattern: (compile) => sqlPatterns.get(step, compile),

@@ -104,7 +104,8 @@ function hasBytesAt(text: Uint8Array, start: number, wanted: Uint8Array): boolea
   return true;
 }
 
-function unmarkNulls({ nulls }: StrVector, { bits, from, to }: RowBits): void {
+/** Unmarks the rows that are NULL. */
+export function unmarkNulls({ nulls }: StrVector, { bits, from, to }: RowBits): void {
   if (nulls === undefined) return;
   for (let at = from >> 3; at < (to + 7) >> 3; at++)
     bits[at >> 2]! &= ~(nulls[at]! << (8 * (at & 3)));

@@ -1,7 +1,8 @@
-import { f64Vector, type CodedColumn, type SqlType, type Vector } from '@tdnode/common';
+import { countWork, f64Vector, type CodedColumn, type SqlType, type Vector } from '@tdnode/common';
 import type { Program } from '@tdnode/contracts';
 import { takeRows } from '../../operators/vectors.ts';
 import { columnPartsOf, type ColumnPart } from '../../scalar/column-parts.ts';
+import { VALUE_UNITS } from '../../scalar/cost.ts';
 import { ProgramRun, type ProgramInputs, type Result } from '../../scalar/evaluate.ts';
 import type { Argument, Failure, Failures } from '../../scalar/scalar-function.ts';
 import { Temporaries } from '../../scalar/temporaries.ts';
@@ -59,6 +60,7 @@ export class BlockPrograms {
     if (part === undefined || input === undefined) return undefined;
     const { size, codes } = input;
     const results = this.#resultsOf(program, part, input, block);
+    countWork(block.rows);
     const [result] = results.steps.values();
     const { vector: values, failures } = result!;
     if (results.runs === undefined) results.runs = DistinctRuns.of(values, size) ?? null;
@@ -161,7 +163,12 @@ function decoded(
   rows: number,
   temporaries: Temporaries,
 ): Vector {
-  if (values.kind !== 'f64') return takeRows(values, codes.subarray(0, rows));
+  countWork(rows * VALUE_UNITS);
+  if (values.kind !== 'f64') {
+    const taken = takeRows(values, codes.subarray(0, rows));
+    if (taken.kind === 'str') countWork(taken.bytes.length);
+    return taken;
+  }
   const numbers = values.data;
   const data = temporaries.take(rows);
   for (let row = 0; row < rows; row++) data[row] = numbers[codes[row]!]!;
