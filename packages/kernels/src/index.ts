@@ -20,6 +20,12 @@ export {
 } from './elementwise.ts';
 export { borrowSpareVector, borrowVector, returnVector } from './instance.ts';
 export { sumKnown, type KnownSum } from './known-sum.ts';
-export { MAX_LITERAL_BYTES, markLiteral, type Anchor, type Literal } from './literal-search.ts';
+export {
+  MAX_LITERAL_BYTES,
+  areAscii,
+  markLiteral,
+  type Anchor,
+  type Literal,
+} from './literal-search.ts';
 export { ownChunk } from './own-chunk.ts';
 export { listBits, markCodes, markRange, wordsOf, type RowBits } from './row-bits.ts';

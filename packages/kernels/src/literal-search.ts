@@ -1,4 +1,5 @@
 /** Finds the strings of a vector that have a literal, by a kernel for many rows and a plain loop for few. */
+import { isAscii } from 'node:buffer';
 import { runningInstance, type Instance } from './instance.ts';
 import { wordsOf, type RowBits } from './row-bits.ts';
 import { MIN_STAGED_ROWS, TEXT_BYTES } from './staging.ts';
@@ -63,6 +64,14 @@ export function markLiteral(strings: Strings, literal: Literal, rows: RowBits): 
     row++;
   }
   for (let i = from >> 5; i < wordsOf(to); i++) bits[i] = marked[i]!;
+}
+
+/** Whether rows `[from, to)` have only ASCII characters. */
+export function areAscii(
+  { bytes, offsets }: Strings,
+  { from, to }: Pick<RowBits, 'from' | 'to'>,
+): boolean {
+  return isAscii(bytes.subarray(offsets[from], offsets[to]));
 }
 
 function comparedLength({ bytes }: Literal): number {

@@ -2,16 +2,17 @@
  * Predicates and logical operators: comparisons, `in`, `like`, `match`, `is null`, `and`, `or` and
  * `not`. Their result is 1, 0 or NULL.
  */
-import type { Vector } from '@tdnode/common';
+import type { StrVector, Vector } from '@tdnode/common';
 import { isNullString } from '@tdnode/common';
-import { compare, connect, type Outcomes } from '@tdnode/kernels';
+import { compare, connect, type Outcomes, type RowBits } from '@tdnode/kernels';
 import { isNull, valueOf, wideValue } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
+import { MAX_SEARCHED_ITEMS, MIN_SEARCHED_ROWS } from '../tuning/thresholds.ts';
 import { holdsAt } from './choices.ts';
 import { exactNumbersOf, newTarget, numbersOf } from './numbers.ts';
 import { Pattern } from './pattern.ts';
 import type { Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
-import { markEqual, markLike, truthsOf } from './text-search.ts';
+import { markAmong, markEqual, markLike, truthsOf } from './text-search.ts';
 import { BOOL, isBool, isNullLiteral, isNumber, isText, isTime } from './value-types.ts';
 
 function flags(data: Float64Array): Vector {
@@ -188,7 +189,7 @@ const isDistinctFrom: ScalarFunction = {
   },
 };
 
-/** `x in (…)` with literals only: one set lookup per row. */
+/** `x in (…)` with literals only: one set lookup per row, or one search for each of a few strings. */
 const isIn: ScalarFunction = {
   name: 'in',
   arity: [1, Infinity],
@@ -197,15 +198,20 @@ const isIn: ScalarFunction = {
   trend: 'none',
   neverFails: true,
   result: ([x, ...items]) => (items.every((item) => areComparable([x!, item])) ? BOOL : undefined),
-  evaluate([x, items], { from, to, temporaries }) {
+  evaluate([x, items], evaluation) {
+    const { from, to, temporaries } = evaluation;
     const list = items!.list!;
     const { vector } = x!;
-    const data = temporaries.take(to);
-    if (vector.kind === 'str') {
-      list.testStrings(vector, from, to, data);
-      return flags(data);
+    const isSearched =
+      vector.kind === 'str' &&
+      to - from >= MIN_SEARCHED_ROWS.value &&
+      list.values.length <= MAX_SEARCHED_ITEMS.value;
+    if (isSearched) {
+      const texts = list.values.filter((value) => value instanceof Uint8Array);
+      const mark = (strings: StrVector, rows: RowBits): void => markAmong(strings, texts, rows);
+      return truthsOf(vector, evaluation, mark, list.outside);
     }
-    data.fill(NaN, from, to);
+    const data = temporaries.take(to).fill(NaN, from, to);
     if (vector.kind === 'f64') {
       const numbers = vector.data;
       for (let i = from; i < to; i++) {

@@ -1,11 +1,10 @@
 /**
- * `=` and `like` on all strings of a vector at once. One search finds the rows that have the
+ * `=`, `in` and `like` on all strings of a vector at once. One search finds the rows that have the
  * pattern's longest literal, and only those are compared or matched, if the search leaves a doubt.
  */
-import { isAscii } from 'node:buffer';
 import { countWork, f64Vector, likeLiteralOf, matchesLike } from '@tdnode/common';
 import type { StrVector, Vector } from '@tdnode/common';
-import { MAX_LITERAL_BYTES, markLiteral, wordsOf } from '@tdnode/kernels';
+import { MAX_LITERAL_BYTES, areAscii, markLiteral, wordsOf } from '@tdnode/kernels';
 import type { Anchor, Literal, RowBits } from '@tdnode/kernels';
 import { isNull } from '../functions/cells.ts';
 import type { Evaluation } from './scalar-function.ts';
@@ -35,6 +34,17 @@ export function markEqual(
   unmarkNulls(strings, rows);
 }
 
+/** Marks the rows that equal any of the items. NULL does not. */
+export function markAmong(strings: StrVector, items: readonly Uint8Array[], rows: RowBits): void {
+  const { bits, from, to } = rows;
+  const found = { bits: new Int32Array(wordsOf(to)), from, to };
+  bits.fill(0, from >> 5, wordsOf(to));
+  for (const item of items) {
+    markEqual(strings, item, false, found);
+    for (let i = from >> 5; i < wordsOf(to); i++) bits[i]! |= found.bits[i]!;
+  }
+}
+
 /** Marks the rows that match the pattern. NULL does not. */
 export function markLike(strings: StrVector, like: LikePattern, rows: RowBits): void {
   const { pattern, characters, isExact = false } = like;
@@ -49,28 +59,23 @@ export function markLike(strings: StrVector, like: LikePattern, rows: RowBits): 
   );
 }
 
-/** The result of a predicate on strings as a vector: 1 for the rows that `mark` marks, NULL for NULL, and otherwise 0. */
+/** The result of a predicate on strings as a vector: 1 for the rows that `mark` marks, NULL for NULL, and otherwise `unmarked`. */
 export function truthsOf(
   vector: Vector,
   { from, to, temporaries }: Evaluation,
   mark: (strings: StrVector, rows: RowBits) => void,
+  unmarked = 0,
 ): Vector {
   const data = temporaries.take(to);
   if (vector.kind !== 'str') return f64Vector(data.fill(NaN, from, to));
   const bits = new Int32Array(wordsOf(to));
   mark(vector, { bits, from, to });
   for (let row = from; row < to; row++) data[row] = (bits[row >> 5]! >>> row) & 1;
+  if (unmarked !== 0)
+    for (let row = from; row < to; row++) if (data[row] === 0) data[row] = unmarked;
   if (vector.nulls !== undefined)
     for (let row = from; row < to; row++) if (isNull(vector, row)) data[row] = NaN;
   return f64Vector(data);
-}
-
-/** Whether rows `[from, to)` have only ASCII characters. */
-export function areAscii(
-  { bytes, offsets }: StrVector,
-  { from, to }: Pick<RowBits, 'from' | 'to'>,
-): boolean {
-  return isAscii(bytes.subarray(offsets[from], offsets[to]));
 }
 
 function anchorOf(isAtStart: boolean, isAtEnd: boolean): Anchor {

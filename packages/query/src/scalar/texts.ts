@@ -1,9 +1,9 @@
 /** Basic string functions. Strings are UTF-8, and are never cut inside a character. */
 import { f64Vector, isNullString, SqlType, type StrVector, type Vector } from '@tdnode/common';
+import { areAscii } from '@tdnode/kernels';
 import { writeRows, type Operand } from './operands.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
 import { mapTexts, TextBuilder } from './text-builder.ts';
-import { areAscii } from './text-search.ts';
 import { BIGINT, isNumber, isText, typeOf } from './value-types.ts';
 
 const encoder = new TextEncoder();

@@ -1,8 +1,7 @@
 /** The constants of `x in (…)` as a set, which is built once for a program. */
-import { SqlType, countWork, isNullString, type StrVector, type TagValue } from '@tdnode/common';
+import { SqlType, countWork, type TagValue } from '@tdnode/common';
 import type { Program, Step } from '@tdnode/contracts';
 import { keyOf, type Key } from '../functions/value-key.ts';
-import { Dictionary } from '../operators/dictionary.ts';
 import { jsonValueOf, type JsonValue } from './json-value.ts';
 
 /** The work of adding a value to a set. */
@@ -25,8 +24,6 @@ export class ValueList {
   /** The result of `in` for any other value: 0, or NaN (NULL) if the list has a NULL. */
   readonly outside: number = 0;
   readonly #keys = new Set<Key | boolean>();
-  /** The strings, which are not among the keys. Undefined if there are none. */
-  #strings: Dictionary | undefined;
 
   constructor(items: readonly Step[], isOfJson: boolean) {
     countWork(items.length * ITEM_UNITS);
@@ -37,31 +34,13 @@ export class ValueList {
       }
       const { type, value } = item;
       this.values.push(value);
-      const listed = isOfJson ? asJson(value, type) : value;
-      if (listed instanceof Uint8Array)
-        (this.#strings ??= new Dictionary()).number(listed, 0, listed.length, true);
-      else this.#keys.add(listKey(listed));
+      this.#keys.add(listKey(isOfJson ? asJson(value, type) : value));
     }
   }
 
   /** The result of `in`: 1, 0 or NaN. */
   test(value: JsonValue): number {
-    if (value instanceof Uint8Array) return this.#testBytes(value, 0, value.length);
     return this.#keys.has(listKey(value)) ? 1 : this.outside;
-  }
-
-  /** Writes the result of `in` for rows `[from, to)`, at the same indexes of `into`. */
-  testStrings(vector: StrVector, from: number, to: number, into: Float64Array): void {
-    const { bytes, offsets } = vector;
-    for (let row = from; row < to; row++) {
-      if (isNullString(vector, row)) into[row] = NaN;
-      else into[row] = this.#testBytes(bytes, offsets[row]!, offsets[row + 1]!);
-    }
-  }
-
-  #testBytes(bytes: Uint8Array, from: number, to: number): number {
-    const strings = this.#strings;
-    return strings !== undefined && strings.number(bytes, from, to, false) >= 0 ? 1 : this.outside;
   }
 }
 
@@ -71,9 +50,12 @@ function asJson(value: Value, type: SqlType): JsonValue {
   return type === SqlType.BOOL ? value !== 0 : value;
 }
 
-/** A string here is the text of a JSON object. */
-function listKey(value: Exclude<JsonValue, Uint8Array>): Key | boolean {
-  return typeof value === 'bigint' ? equalityKey(value) : value;
+/** Marks the key of a JSON object. That of a string has only characters below it. */
+const OBJECT_MARK = '\u0100';
+
+function listKey(value: JsonValue): Key | boolean {
+  if (typeof value === 'number' || typeof value === 'boolean') return value;
+  return typeof value === 'string' ? OBJECT_MARK + value : equalityKey(value);
 }
 
 /** A step as it runs. */

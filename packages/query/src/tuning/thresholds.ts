@@ -131,6 +131,12 @@ export const MIN_LIST_LENGTH = new Threshold(16, 2, 1_000_000);
 export const MIN_CODED_ROWS = new Threshold(32, 1, Infinity);
 /** A computed dictionary of at least this many strings is searched for runs of equal ones. */
 export const MIN_MERGED_VALUES = new Threshold(256, 1, Infinity);
+/** The average length from which it pays to merge those runs. */
+export const MIN_RUN_VALUES = new Threshold(16, 0, 1_000_000);
+/** Up to this many strings of an `in` list, a search for each is faster than a lookup for each row. */
+export const MAX_SEARCHED_ITEMS = new Threshold(32, 0, 1024);
+/** Fewer rows are looked up in any `in` list. */
+export const MIN_SEARCHED_ROWS = new Threshold(64, 1, Infinity);
 /** For fewer rows, a computed vector is a new array, and not one that is borrowed from the kernels. */
 export const MIN_BORROWED_ROWS = new Threshold(16, 1, Infinity);
 /** If a block has this many rows for each one that is returned, strings are taken from their dictionary. */

@@ -82,6 +82,7 @@ test.each([
   'substr(path, 2, 6)',
   'char_length(path)',
   "side in ('buy', null)",
+  `path in ('', '/api/v1/orders/7', '${LONG_PATH}/2', null)`,
   'side || tbname',
   'char_length(side) + g',
   'lower(side) || lower(path)',

@@ -63,6 +63,7 @@ export const RARE_CASES: readonly FixedCase[] = [
     ['int'],
     "select sum(case when s in ('a', 'ab') then i else -i end) from sl where u <> 'b'",
   ),
+  fixed(['int'], "select count(*) from sl where s || u in ('aa', 'ab', 'b中')"),
   fixed(['int'], 'select count(*) from (select tags g from sa)', 'select count(*) from sa_tables'),
   fixed(
     ['text', 'time', 'int'],

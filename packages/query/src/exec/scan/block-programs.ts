@@ -60,7 +60,6 @@ export class BlockPrograms {
     if (part === undefined || input === undefined) return undefined;
     const { size, codes } = input;
     const results = this.#resultsOf(program, part, input, block);
-    countWork(block.rows);
     const [result] = results.steps.values();
     const { vector: values, failures } = result!;
     if (results.runs === undefined) results.runs = DistinctRuns.of(values, size) ?? null;

@@ -1,9 +1,6 @@
 import type { CodedColumn, Vector } from '@tdnode/common';
 import { sameRowsEnd, takeRows } from '../../operators/vectors.ts';
-import { MIN_MERGED_VALUES } from '../../tuning/thresholds.ts';
-
-/** Finding runs pays only if they have this many values on average. */
-const MIN_RUN_VALUES = 16;
+import { MIN_MERGED_VALUES, MIN_RUN_VALUES } from '../../tuning/thresholds.ts';
 
 /**
  * A dictionary of strings in which each run of equal values has become one. Stored dictionaries are
@@ -30,7 +27,7 @@ export class DistinctRuns {
     const firsts: number[] = [];
     const codes = new Int32Array(size);
     for (let from = 0; from < size;) {
-      if (firsts.length * MIN_RUN_VALUES > size) return undefined;
+      if (firsts.length * MIN_RUN_VALUES.value > size) return undefined;
       const to = sameRowsEnd(vectors, from, size);
       codes.fill(firsts.length, from, to);
       firsts.push(from);
