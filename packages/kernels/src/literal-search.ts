@@ -24,6 +24,9 @@ interface Strings {
 /** Only so many bytes of a literal are compared: its last with the anchor `end`, and otherwise its first. */
 export const MAX_LITERAL_BYTES = 32;
 
+/** Copying longer strings, on average, takes more time than a plain loop needs to compare their ends. */
+const MAX_ANCHORED_BYTES = 128;
+
 /** The bit in which the two cases of an ASCII letter differ. */
 const CASE_BIT = 32;
 const SMALL_A = 97;
@@ -39,7 +42,9 @@ export function markLiteral(strings: Strings, literal: Literal, rows: RowBits): 
   const { bits, from, to } = rows;
   const { offsets, bytes } = strings;
   fillProbe(literal);
-  const own = to - from < MIN_STAGED_ROWS ? undefined : runningInstance();
+  const areLong = offsets[to]! - offsets[from]! > (to - from) * MAX_ANCHORED_BYTES;
+  const isPlain = to - from < MIN_STAGED_ROWS || (areLong && literal.anchor !== 'anywhere');
+  const own = isPlain ? undefined : runningInstance();
   if (own === undefined || to >= own.staging.integers.length) {
     bits.fill(0, from >> 5, wordsOf(to));
     for (let row = from; row < to; row++)

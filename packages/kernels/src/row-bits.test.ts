@@ -121,9 +121,9 @@ test('literals', () => {
 });
 
 test.each(Object.keys(HAS) as Anchor[])('more text than is searched at a time: %s', (anchor) => {
-  const lengths = [0, 3000, 0, 9000, 40];
-  const texts = Array.from({ length: 100 }, (_, i) => {
-    const filler = 'n'.repeat(i % 31 === 9 ? TEXT_BYTES : lengths[i % lengths.length]!);
+  const lengths = [0, 30, 0, 90, 40];
+  const texts = Array.from({ length: CHUNK_VALUES }, (_, i) => {
+    const filler = 'n'.repeat(i === 700 || i === 3001 ? TEXT_BYTES : lengths[i % lengths.length]!);
     return [`${filler}needle`, `needle${filler}`, `${filler}nee`, `dle${filler}`][i % 4]!;
   });
   const literal = { bytes: Buffer.from('needle'), anchor, ignoresCase: false };

@@ -37,6 +37,7 @@ export function markEqual(
 /** Marks the rows that equal any of the items. NULL does not. */
 export function markAmong(strings: StrVector, items: readonly Uint8Array[], rows: RowBits): void {
   const { bits, from, to } = rows;
+  countWork(items.length * (to - from));
   const found = { bits: new Int32Array(wordsOf(to)), from, to };
   bits.fill(0, from >> 5, wordsOf(to));
   for (const item of items) {
@@ -85,7 +86,9 @@ function anchorOf(isAtStart: boolean, isAtEnd: boolean): Anchor {
 
 function search(strings: StrVector, literal: Literal, rows: RowBits): void {
   const { offsets } = strings;
-  countWork(Math.ceil((offsets[rows.to]! - offsets[rows.from]!) / BYTES_PER_UNIT));
+  // With an anchor, a row costs no more than any other test, which the caller counts.
+  if (literal.anchor === 'anywhere')
+    countWork(Math.ceil((offsets[rows.to]! - offsets[rows.from]!) / BYTES_PER_UNIT));
   markLiteral(strings, literal, rows);
 }
 
