@@ -1,6 +1,6 @@
 import { grown, grownLength } from '../functions/aggregator.ts';
 import { NO_DOUBLES, NO_INTS, newInts } from '../functions/short-arrays.ts';
-import { LOOK_UP_ROWS } from './dictionary.ts';
+import { LOOK_UP_ROWS } from '../functions/hashing/dictionary.ts';
 
 /** The result of a search for a key that is not in the table. */
 export const NO_ENTRY = -1;

@@ -4,7 +4,7 @@ import { ColumnBuilder } from '../column-builder.ts';
 import { fitsDouble, wideValue } from '../functions/cells.ts';
 import { grown } from '../functions/aggregator.ts';
 import { NO_DOUBLES } from '../functions/short-arrays.ts';
-import { DIGIT_BASE, Dictionary, LOOK_UP_ROWS } from './dictionary.ts';
+import { DIGIT_BASE, Dictionary, LOOK_UP_ROWS } from '../functions/hashing/dictionary.ts';
 import { NO_ROW, takeRows } from './vectors.ts';
 
 /**

@@ -1,6 +1,6 @@
 import type { CodedColumn, SqlType, TagValue, Vector } from '@tdnode/common';
 import { CodeTable, NO_ENTRY } from './code-table.ts';
-import { LOOK_UP_ROWS } from './dictionary.ts';
+import { LOOK_UP_ROWS } from '../functions/hashing/dictionary.ts';
 import { sameRowsEnd } from './vectors.ts';
 import { KeyColumn } from './key-column.ts';
 import { orderByKeys } from './key-order.ts';

@@ -2,7 +2,7 @@
 import { isNullString, isStringType, isUnsignedType, NULL_BIGINT } from '@tdnode/common';
 import type { Batch, SqlType, StrVector, Vector } from '@tdnode/common';
 import { isNull } from '../functions/cells.ts';
-import { copyBytes, viewOf } from './byte-words.ts';
+import { copyBytes, viewOf } from '../functions/hashing/byte-words.ts';
 import { MIN_REPEATED_STRINGS } from '../tuning/thresholds.ts';
 
 /** V8 keeps a typed array of up to this size in its heap. */

@@ -1,7 +1,7 @@
 import { MAX_BATCH_ROWS } from '@tdnode/common';
 import { grown, grownInts } from '../../functions/aggregator.ts';
 import { NO_DOUBLES, NO_INTS } from '../../functions/short-arrays.ts';
-import { LOOK_UP_ROWS } from '../../operators/dictionary.ts';
+import { LOOK_UP_ROWS } from '../../functions/hashing/dictionary.ts';
 import { KeyTable } from '../../operators/key-table.ts';
 
 /** This many slots stay in the processor's cache. */
