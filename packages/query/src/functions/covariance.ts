@@ -3,14 +3,22 @@
  * is the count, both means, and the sums of squares and products of deviations, which merge as
  * those of `stddev` do.
  */
-import { SqlType, type F64Vector, type Vector } from '@tdnode/common';
-import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
-import { isNull } from './cells.ts';
+import { isNullString, SqlType, type F64Vector, type StrVector, type Vector } from '@tdnode/common';
+import {
+  grown,
+  type Aggregator,
+  type FunctionDefinition,
+  type RowRange,
+  type RowSlots,
+} from './aggregator.ts';
+import { viewOf } from './hashing/byte-words.ts';
 import { interpolate } from './interpolate.ts';
 import { isNumeric } from './types.ts';
 
 /** The columns of a state. */
 const [COUNT, MEAN_Y, MEAN_X, YY, XX, XY, COLUMNS] = [0, 1, 2, 3, 4, 5, 6];
+/** The place of x in a pair. */
+const X_AT = 8;
 
 type Sums = Readonly<Record<'count' | 'meanX' | 'meanY' | 'xx' | 'yy' | 'xy', number>>;
 
@@ -33,13 +41,16 @@ class Moments implements Aggregator {
 
   add(slot: number, input: Vector, { from, to }: RowRange): void {
     if (input.kind !== 'str') return;
-    const view = new DataView(input.bytes.buffer, input.bytes.byteOffset);
-    for (let row = from; row < to; row++) {
-      if (isNull(input, row)) continue;
-      const y = view.getFloat64(input.offsets[row]!, true);
-      const x = view.getFloat64(input.offsets[row]! + 8, true);
-      if (x === x && y === y) this.#addPoint(slot, 1, x, y);
-    }
+    const view = viewOf(input.bytes);
+    if (this.#tryAddTogether(slot, input, view, from, to)) return;
+    for (let row = from; row < to; row++) this.#addRow(slot, input, view, row);
+  }
+
+  addRows(input: Vector, { slots, from, to }: RowSlots): boolean {
+    if (input.kind !== 'str') return false;
+    const view = viewOf(input.bytes);
+    for (let row = from; row < to; row++) this.#addRow(slots[row]!, input, view, row);
+    return true;
   }
 
   addStats(): boolean {
@@ -78,6 +89,63 @@ class Moments implements Aggregator {
           }),
     );
     return { kind: 'f64', data, nullCount: -1 };
+  }
+
+  #addRow(slot: number, input: StrVector, view: DataView, row: number): void {
+    if (isNullString(input, row)) return;
+    const y = view.getFloat64(input.offsets[row]!, true);
+    const x = view.getFloat64(input.offsets[row]! + X_AT, true);
+    if (x === x && y === y) this.#addPoint(slot, 1, x, y);
+  }
+
+  /**
+   * Sums the rows' distances from the first point, and merges them as one state. The distances keep
+   * the sums small, and are exactly 0 for a constant. Returns false, and does nothing, if a sum is
+   * not finite.
+   */
+  #tryAddTogether(
+    slot: number,
+    input: StrVector,
+    view: DataView,
+    from: number,
+    to: number,
+  ): boolean {
+    const { offsets } = input;
+    const hasNulls = input.nulls !== undefined;
+    let count = 0;
+    let firstX = 0;
+    let firstY = 0;
+    let sumX = 0;
+    let sumY = 0;
+    let xx = 0;
+    let yy = 0;
+    let xy = 0;
+    for (let row = from; row < to; row++) {
+      if (hasNulls && isNullString(input, row)) continue;
+      const y = view.getFloat64(offsets[row]!, true);
+      const x = view.getFloat64(offsets[row]! + X_AT, true);
+      if (x !== x || y !== y) continue;
+      if (count++ === 0) {
+        firstX = x;
+        firstY = y;
+      }
+      const dx = x - firstX;
+      const dy = y - firstY;
+      sumX += dx;
+      sumY += dy;
+      xx += dx * dx;
+      yy += dy * dy;
+      xy += dx * dy;
+    }
+    if (!Number.isFinite(xx + yy)) return false;
+    if (count === 0) return true;
+    const shiftX = sumX / count;
+    const shiftY = sumY / count;
+    this.#addPoint(slot, count, firstX + shiftX, firstY + shiftY);
+    this.#state[XX]![slot]! += xx - sumX * shiftX;
+    this.#state[YY]![slot]! += yy - sumY * shiftY;
+    this.#state[XY]![slot]! += xy - sumX * shiftY;
+    return true;
   }
 
   /** Adds `count` rows that all have these values. */

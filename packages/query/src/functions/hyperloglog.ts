@@ -6,15 +6,28 @@
  * common, and switches to a dense array. The standard error is 0.8 %. Low cardinalities use linear
  * counting of the empty registers, which is nearly exact.
  */
-import { SqlType } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
-import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
-import { fitsDouble, isNull, stringVector, wideValue } from './cells.ts';
+import { isNullString, SqlType } from '@tdnode/common';
+import type { CodedColumn, StrVector, Vector } from '@tdnode/common';
+import type { Aggregator, FunctionDefinition, RowRange, RowSlots } from './aggregator.ts';
+import { grownInts } from './aggregator.ts';
+import { fitsDouble, stringVector, wideValue } from './cells.ts';
+import { NO_INTS } from './short-arrays.ts';
 
 const BITS = 14;
 const REGISTERS = 1 << BITS;
 const SPARSE_MAX = 1024;
 const SCALE = 0.7213 / (1 + 1.079 / REGISTERS);
+const SPARSE_ENTRY_BYTES = 32;
+/** 2 to the power of minus each rank. */
+const WEIGHTS = Float64Array.from({ length: 256 }, (_, rank) => 2 ** -rank);
+
+/**
+ * An *update* is what a value contributes: its rank, shifted left by `BITS`, and its register. That
+ * of NULL has rank 0, so it changes nothing.
+ */
+const NULL_UPDATE = 0;
+/** The updates of the rows, or of the dictionary, being added. */
+let updates = NO_INTS;
 
 class Sketch {
   #sparse: Map<number, number> | undefined = new Map();
@@ -25,7 +38,20 @@ class Sketch {
   }
 
   get heldBytes(): number {
-    return this.#dense?.length ?? this.#sparse!.size * 32;
+    return this.#dense?.length ?? this.#sparse!.size * SPARSE_ENTRY_BYTES;
+  }
+
+  /** Applies `updates[row]`, or with `codes` `updates[codes[row]]`, for the rows `[from, to)`. */
+  update(from: number, to: number, codes: Int32Array | undefined): void {
+    const all = updates;
+    const dense = this.#dense;
+    for (let row = from; row < to; row++) {
+      const update = all[codes === undefined ? row : codes[row]!]!;
+      const register = update & (REGISTERS - 1);
+      const rank = update >> BITS;
+      if (dense === undefined) this.set(register, rank);
+      else if (rank > dense[register]!) dense[register] = rank;
+    }
   }
 
   set(register: number, rank: number): void {
@@ -67,9 +93,9 @@ class Sketch {
     const ranks = this.#dense ?? [...this.#sparse!.values()];
     let empty = REGISTERS - ranks.length;
     let sum = empty;
-    for (const rank of ranks) {
-      if (rank === 0) empty++;
-      sum += 2 ** -rank;
+    for (let i = 0; i < ranks.length; i++) {
+      empty += +(ranks[i] === 0);
+      sum += WEIGHTS[ranks[i]!]!;
     }
     const raw = (SCALE * REGISTERS * REGISTERS) / sum;
     const isFew = raw <= 2.5 * REGISTERS && empty > 0;
@@ -88,15 +114,58 @@ function mixed(value: number): number {
 }
 
 /**
- * Adds a value given as two 32-bit words. Of its 64-bit hash, 14 bits choose the register and 50
- * give the leading zeros.
+ * The update of a value given as two 32-bit words. Of its 64-bit hash, 14 bits choose the register
+ * and 50 give the leading zeros.
  */
-function addHash(sketch: Sketch, a: number, b: number): void {
+function updateOf(a: number, b: number): number {
   const high = mixed(a ^ Math.imul(b, 0x9e3779b1));
-  const low = mixed(b ^ Math.imul(high, 0x27d4eb2f));
   const rest = high >>> BITS;
-  const zeros = rest !== 0 ? Math.clz32(rest) - BITS : 32 - BITS + Math.clz32(low);
-  sketch.set(high & (REGISTERS - 1), zeros + 1);
+  const zeros =
+    rest !== 0
+      ? Math.clz32(rest) - BITS
+      : 32 - BITS + Math.clz32(mixed(b ^ Math.imul(high, 0x27d4eb2f)));
+  return ((zeros + 1) << BITS) | (high & (REGISTERS - 1));
+}
+
+function updateOfNumber(value: number): number {
+  if (value !== value) return NULL_UPDATE;
+  scratch.setFloat64(0, value + 0);
+  return updateOf(scratch.getInt32(0), scratch.getInt32(4));
+}
+
+/** An integer hashes alike in f64 and i64 vectors. One that a double cannot represent is hashed by its 64 bits. */
+function updateOfInteger(value: number | bigint): number {
+  if (typeof value === 'number' || fitsDouble(value)) return updateOfNumber(Number(value));
+  scratch.setBigUint64(0, BigInt.asUintN(64, value));
+  return updateOf(scratch.getInt32(0), scratch.getInt32(4));
+}
+
+function updateOfString(input: StrVector, row: number): number {
+  if (isNullString(input, row)) return NULL_UPDATE;
+  const { bytes, offsets } = input;
+  let a = 0x811c9dc5 | 0;
+  let b = 0;
+  for (let at = offsets[row]!, end = offsets[row + 1]!; at < end; at++) {
+    a = Math.imul(a ^ bytes[at]!, 0x01000193);
+    b = Math.imul(b + bytes[at]! + 1, 0x5bd1e995);
+  }
+  return updateOf(a, b);
+}
+
+/** Sets the `updates` of the rows `[from, to)`. */
+function hashRows(input: Vector, from: number, to: number): void {
+  const into = (updates = grownInts(updates, to));
+  switch (input.kind) {
+    case 'f64':
+      for (let row = from; row < to; row++) into[row] = updateOfNumber(input.data[row]!);
+      return;
+    case 'i64':
+      for (let row = from; row < to; row++)
+        into[row] = updateOfInteger(wideValue(input.data[row]!, input.unsigned));
+      return;
+    case 'str':
+      for (let row = from; row < to; row++) into[row] = updateOfString(input, row);
+  }
 }
 
 class HyperLogLog implements Aggregator {
@@ -108,29 +177,41 @@ class HyperLogLog implements Aggregator {
   }
 
   add(slot: number, input: Vector, { from, to }: RowRange): void {
-    const sketch = this.#sketches[slot]!;
-    this.#held -= sketch.heldBytes;
-    for (let i = from; i < to; i++) if (!isNull(input, i)) this.#addRow(sketch, input, i);
-    this.#held += sketch.heldBytes;
+    hashRows(input, from, to);
+    this.#update(slot, from, to, undefined);
   }
 
-  #addRow(sketch: Sketch, input: Vector, row: number): void {
-    if (input.kind === 'str') {
-      let a = 0x811c9dc5;
-      let b = 0;
-      for (let at = input.offsets[row]!; at < input.offsets[row + 1]!; at++) {
-        a = Math.imul(a ^ input.bytes[at]!, 0x01000193);
-        b = Math.imul(b + input.bytes[at]! + 1, 0x5bd1e995);
-      }
-      return addHash(sketch, a, b);
+  addRows(input: Vector, rows: RowSlots): boolean {
+    hashRows(input, rows.from, rows.to);
+    this.#updateRuns(rows, undefined);
+    return true;
+  }
+
+  addCoded({ values, size, codes }: CodedColumn, rows: RowSlots): void {
+    if (size <= rows.to - rows.from) hashRows(values, 0, size);
+    // A filter has left fewer rows than values.
+    else
+      for (let row = rows.from; row < rows.to; row++)
+        hashRows(values, codes[row]!, codes[row]! + 1);
+    this.#updateRuns(rows, codes);
+  }
+
+  /** Takes each run of rows with one slot at once. */
+  #updateRuns({ slots, from, to }: RowSlots, codes: Int32Array | undefined): void {
+    for (let start = from; start < to;) {
+      const slot = slots[start]!;
+      let end = start + 1;
+      while (end < to && slots[end] === slot) end++;
+      this.#update(slot, start, end, codes);
+      start = end;
     }
-    // An integer hashes alike in f64 and i64 vectors. One that a double cannot represent is hashed
-    // by its 64 bits.
-    const exact =
-      input.kind === 'f64' ? input.data[row]! : wideValue(input.data[row]!, input.unsigned);
-    if (typeof exact === 'number' || fitsDouble(exact)) scratch.setFloat64(0, Number(exact) + 0);
-    else scratch.setBigUint64(0, BigInt.asUintN(64, exact));
-    addHash(sketch, scratch.getInt32(0), scratch.getInt32(4));
+  }
+
+  #update(slot: number, from: number, to: number, codes: Int32Array | undefined): void {
+    const sketch = this.#sketches[slot]!;
+    this.#held -= sketch.heldBytes;
+    sketch.update(from, to, codes);
+    this.#held += sketch.heldBytes;
   }
 
   addStats(): boolean {

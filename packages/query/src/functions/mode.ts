@@ -2,10 +2,12 @@
  * `mode(column)`: the most frequent value, or the smallest one in a tie. The state is a count per
  * value.
  */
-import type { SqlType, Vector } from '@tdnode/common';
+import type { CodedColumn, SqlType, Vector } from '@tdnode/common';
 import { ColumnBuilder } from '../column-builder.ts';
-import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import { grownInts } from './aggregator.ts';
+import type { Aggregator, FunctionDefinition, RowRange, RowSlots } from './aggregator.ts';
 import { stringVector, valueOf } from './cells.ts';
+import { NO_INTS } from './short-arrays.ts';
 import {
   keyBytes,
   keyOf,
@@ -17,6 +19,9 @@ import {
 } from './value-key.ts';
 
 type Choice = (counts: ReadonlyMap<Key, number>) => Key | undefined;
+
+/** The rows of a block by slot and code. */
+let blockCounts = NO_INTS;
 
 /** Counts each value, and chooses one of them at the end. */
 export class ValueCounts implements Aggregator {
@@ -35,10 +40,36 @@ export class ValueCounts implements Aggregator {
   }
 
   add(slot: number, input: Vector, { from, to }: RowRange): void {
-    for (let i = from; i < to; i++) {
-      const value = valueOf(input, i);
-      if (value !== null) this.#count(slot, keyOf(value), 1);
+    for (let row = from; row < to; row++) {
+      const key = keyAt(input, row);
+      if (key !== null) this.#count(slot, key, 1);
     }
+  }
+
+  addCoded(input: CodedColumn, rows: RowSlots): void {
+    const { values, size, codes } = input;
+    const { slots, from, to } = rows;
+    let first = slots[from]!;
+    let last = first;
+    for (let row = from; row < to; row++) {
+      first = Math.min(first, slots[row]!);
+      last = Math.max(last, slots[row]!);
+    }
+    const cells = (last - first + 1) * size;
+    const keys: (Key | null | undefined)[] = new Array<undefined>(size);
+    const add = (slot: number, code: number, times: number): void => {
+      const key = keys[code] === undefined ? (keys[code] = keyAt(values, code)) : keys[code];
+      if (key !== null) this.#count(slot, key, times);
+    };
+    // Few rows would share a cell.
+    if (cells > to - from) {
+      for (let row = from; row < to; row++) add(slots[row]!, codes[row]!, 1);
+      return;
+    }
+    const counts = (blockCounts = grownInts(blockCounts, cells)).fill(0, 0, cells);
+    for (let row = from; row < to; row++) counts[(slots[row]! - first) * size + codes[row]!]!++;
+    for (let cell = 0; cell < cells; cell++)
+      if (counts[cell]! > 0) add(first + Math.floor(cell / size), cell % size, counts[cell]!);
   }
 
   #count(slot: number, key: Key, times: number): void {
@@ -85,6 +116,11 @@ export class ValueCounts implements Aggregator {
   heldBytes(): number {
     return this.#held;
   }
+}
+
+function keyAt(vector: Vector, row: number): Key | null {
+  const value = valueOf(vector, row);
+  return value === null ? null : keyOf(value);
 }
 
 function mostFrequent(counts: ReadonlyMap<Key, number>): Key | undefined {
