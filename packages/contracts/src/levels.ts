@@ -275,6 +275,8 @@ export const Level = {
   zonedBuckets: 40,
   /** Stored statements may name the options of buckets, and give `locf` and `interpolate` theirs. */
   namedArguments: 40,
+  /** Distinct values are sent in binary, and the repeated values of a percentile with their counts. */
+  typedStates: 40,
 } as const;
 
 /** The highest level that this build supports. */

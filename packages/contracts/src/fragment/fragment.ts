@@ -97,6 +97,8 @@ const functionCall = struct({
   carries: bool,
   /** The state of a sum of doubles says whether it has values, and that of `spread` has unrounded integers. */
   hasExactState: since(Level.exactStates, bool),
+  /** The state of a distinct aggregate is binary, and that of an exact percentile may count its values. */
+  hasTypedState: since(Level.typedStates, bool),
 });
 export type FunctionCall = TypeOf<typeof functionCall>;
 

@@ -4,7 +4,7 @@
  */
 import { SqlType, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import type { Aggregator, FunctionDefinition, RowRange, RowSlots } from './aggregator.ts';
 import { QuantileSketches } from './quantile-sketches.ts';
 import { asNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
@@ -26,6 +26,10 @@ class ApproximatePercentile implements Aggregator {
   add(slot: number, input: Vector, range: RowRange): void {
     const { from, to } = range;
     this.#sketches.add(slot, asNumbers(input, from, to), from, to, input.nullCount === 0);
+  }
+
+  addRows(input: Vector, rows: RowSlots): boolean {
+    return this.#sketches.tryAddRows(asNumbers(input, rows.from, rows.to), rows);
   }
 
   addStats(): boolean {

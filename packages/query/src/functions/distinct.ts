@@ -1,72 +1,73 @@
 /** `count`, `sum` and `avg` of the distinct non-NULL values, from one set per slot. */
-import { MAX_BATCH_ROWS, SqlType, type Batch, type Vector } from '@tdnode/common';
+import { MAX_BATCH_ROWS, SqlType } from '@tdnode/common';
+import type { Batch, CodedColumn, StrVector, Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import { ColumnBuilder } from '../column-builder.ts';
-import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import { MIN_SPILLED_VALUES } from '../tuning/thresholds.ts';
+import type { Aggregator, FunctionDefinition, RowRange, RowSlots } from './aggregator.ts';
 import { avg } from './avg.ts';
 import { stringVector, valueOf } from './cells.ts';
 import { count } from './count.ts';
-import { NO_DOUBLES } from './short-arrays.ts';
+import { jsonOfSet, setOfJson } from './json-set-states.ts';
+import { encodeSets, mergeSets, type SetPart } from './set-states.ts';
+import { NO_DOUBLES, newDoubles } from './short-arrays.ts';
 import { sum } from './sum.ts';
-import { keyBytes, keyOf, decodeKey, encodeKey, jsonOfKeys, valueOfKey } from './value-key.ts';
-import type { Key } from './value-key.ts';
-import { MIN_SPILLED_VALUES } from '../tuning/thresholds.ts';
+import { ValueSets } from './value-sets.ts';
 
-/** V8 allows 2²⁴ values in a set. */
-const MAX_SET_VALUES = 15_000_000;
-/** The memory of the values in one part, and of a part's place. */
+/** Sets are spilled at this size whatever the budget, since their offsets have 32 bits. */
+const MAX_SET_BYTES = 1024 * 1024 * 1024;
+/** The memory of the long strings in one part, and of a part's place. */
 const PART_BYTES = 256 * 1024;
 const PLACE_BYTES = 96;
+/** Writing JSON takes this many times the memory of the lists. */
+const JSON_FACTOR = 2;
 
-/** The place of some values of a set in a scratch file. It never leaves the thread that wrote them. */
-export type SetPart = readonly [position: number, length: number];
+const NO_PARTS: ReadonlyMap<number, SetPart[]> = new Map();
+/** The argument of `mergeRows` for a single state. */
+const ONE_ROW: RowSlots = { slots: new Int32Array(1), from: 0, to: 1 };
 
 /** Collects the values, and gives each once to the plain form of the function. */
 export class Distinct implements Aggregator {
   readonly type: SqlType;
   /** The spilled values, by slot; see `exec/rows/spilled-sets.ts`. */
   readonly parts = new Map<number, SetPart[]>();
-  /** Whether a set is close to the most values that it can have. */
-  isFull = false;
+  readonly #hasTypedState: boolean;
   readonly #plain: Aggregator;
   readonly #onlyCounts: boolean;
-  readonly #sets: Set<Key>[] = [];
-  #held = 0;
+  #sets: ValueSets;
+  #slots = 0;
+  #placeBytes = 0;
   #result: Vector | undefined;
 
   constructor(call: FunctionCall, plain: FunctionDefinition) {
     this.type = call.type;
+    this.#hasTypedState = call.hasTypedState === true;
     this.#plain = plain.create(call);
     this.#onlyCounts = plain === count;
+    this.#sets = new ValueSets(call.type);
+  }
+
+  /** Whether the sets are close to the greatest size that they can have. */
+  get isFull(): boolean {
+    return this.#sets.heldBytes > MAX_SET_BYTES;
   }
 
   grow(slots: number): void {
-    this.#plain.grow(slots);
-    while (this.#sets.length < slots) this.#sets.push(new Set());
+    this.#slots = Math.max(this.#slots, slots);
+    this.#sets.grow(slots);
   }
 
   add(slot: number, input: Vector, { from, to }: RowRange): void {
-    const set = this.#sets[slot]!;
-    const before = set.size;
-    if (input.kind === 'f64') {
-      const { data } = input;
-      for (let i = from; i < to; i++) {
-        const value = data[i]!;
-        if (value === value) set.add(value);
-      }
-      this.#held += (set.size - before) * keyBytes(0);
-      return;
-    }
-    for (let i = from; i < to; i++) {
-      const value = valueOf(input, i);
-      if (value !== null) this.#insert(set, keyOf(value));
-    }
+    const sets = this.#sets;
+    sets.add(slot, sets.codes.ofRows(input, from, to), from, to, input.nullCount === 0);
   }
 
-  #insert(set: Set<Key>, key: Key): void {
-    if (set.has(key)) return;
-    set.add(key);
-    this.#held += keyBytes(key);
+  addRows(input: Vector, rows: RowSlots): boolean {
+    this.#sets.addRows(this.#sets.codes.ofRows(input, rows.from, rows.to), rows);
+    return true;
+  }
+
+  addCoded(input: CodedColumn, rows: RowSlots): void {
+    this.#sets.addRows(this.#sets.codes.ofCoded(input, rows.from, rows.to), rows);
   }
 
   addStats(): boolean {
@@ -74,104 +75,135 @@ export class Distinct implements Aggregator {
   }
 
   partial(slots: number): Vector[] {
-    const states = this.#sets.slice(0, slots).map((set, slot) => {
-      const values = Array.from(set, encodeKey);
-      const parts = this.parts.get(slot);
-      return jsonOfKeys(parts === undefined ? values : [...values, ...parts], set);
+    const sets = this.#sets;
+    sets.settleNow();
+    if (this.#hasTypedState) return [encodeSets(sets, slots, this.parts)];
+    const states = Array.from({ length: slots }, (_, slot) => {
+      const codes = sets.lists.values(slot);
+      return jsonOfSet(sets.codes.toVector(codes), codes.length, this.parts.get(slot) ?? []);
     });
     return [stringVector(states, slots)];
   }
 
   merge(slot: number, partial: readonly Vector[], row: number): boolean {
-    const [states] = partial;
-    if (states?.kind !== 'str') return false;
-    const bytes = states.bytes.subarray(states.offsets[row], states.offsets[row + 1]);
-    const values = JSON.parse(Buffer.from(bytes).toString()) as (
-      | number
-      | string
-      | null
-      | SetPart
-    )[];
-    const set = this.#sets[slot]!;
-    for (const value of values)
-      if (typeof value === 'object' && value !== null) this.#addPart(slot, value);
-      else this.#insert(set, decodeKey(value));
-    this.isFull ||= set.size > MAX_SET_VALUES;
+    const states = partial[0] as StrVector;
+    if (this.#hasTypedState) {
+      ONE_ROW.slots[0] = slot;
+      this.mergeRows([{ ...states, offsets: states.offsets.subarray(row, row + 2) }], ONE_ROW);
+      return false;
+    }
+    const { values, count: to, parts } = setOfJson(valueOf(states, row) as Uint8Array, this.type);
+    this.add(slot, values, { ts: NO_DOUBLES, from: 0, to });
+    for (const part of parts) this.#addPart(slot, part);
     return false;
   }
 
+  mergeRows(partial: readonly Vector[], rows: RowSlots): boolean {
+    if (!this.#hasTypedState) return false;
+    mergeSets(this.#sets, partial[0] as StrVector, rows, (slot, part) => this.#addPart(slot, part));
+    return true;
+  }
+
+  /** Does the long work that merging has put off. Yields between pieces of it. */
+  catchUp(): Generator<undefined> {
+    return this.#sets.catchUp();
+  }
+
+  /** Does the long work that `result`, `partial` and `spill` would otherwise begin with, likewise. */
+  removeRepeats(): Generator<undefined> {
+    return this.#sets.settle();
+  }
+
   hasResult(slot: number): boolean {
-    return this.#sets[slot]!.size > 0 || this.parts.has(slot);
+    return this.#sets.lists.length(slot) > 0 || this.parts.has(slot);
   }
 
   result(slots: number): Vector {
-    const sets = this.#sets.slice(0, slots);
-    return (this.#result ??= this.#onlyCounts ? this.#counts(sets) : this.#aggregated(sets));
+    this.#sets.settleNow();
+    return (this.#result ??= this.#onlyCounts ? this.#counts(slots) : this.#aggregated(slots));
   }
 
   heldBytes(): number {
-    return this.#held;
+    const jsonBytes = this.#hasTypedState ? 0 : JSON_FACTOR * this.#sets.lists.heldBytes;
+    return this.#sets.heldBytes + jsonBytes + this.#placeBytes;
   }
 
-  /** Replaces the values of the large sets with their places. Returns the memory that this frees. */
-  spill(write: (values: Batch) => SetPart): number {
-    const before = this.#held;
-    this.#sets.forEach(({ size }, slot) => {
-      if (size < MIN_SPILLED_VALUES.value) return;
-      for (const values of this.takeValues(slot)) this.#addPart(slot, write(values));
-    });
-    this.isFull = false;
-    return before - this.#held;
-  }
-
-  /** Empties a set, and yields its values. */
-  *takeValues(slot: number): Generator<Batch> {
-    const keys = this.#sets[slot]!.values();
-    let left = this.#sets[slot]!.size;
-    this.#sets[slot] = new Set();
-    while (left > 0) {
-      const capacity = Math.min(left, MAX_BATCH_ROWS);
-      const builder = new ColumnBuilder(capacity, this.type);
-      let bytes = 0;
-      while (builder.rows < capacity && bytes < PART_BYTES) {
-        const key = keys.next().value!;
-        builder.appendValue(valueOfKey(key), 1);
-        bytes += keyBytes(key);
+  /**
+   * Replaces the values of the large sets with their places. Yields after each write, and returns
+   * the memory that this frees.
+   */
+  *spill(write: (values: Batch) => SetPart): Generator<undefined, number> {
+    const before = this.heldBytes();
+    const placeBytes = this.#placeBytes;
+    yield* this.removeRepeats();
+    for (let slot = 0; slot < this.#slots; slot++) {
+      if (this.#sets.lists.length(slot) < MIN_SPILLED_VALUES.value) continue;
+      for (const values of this.takeValues(slot)) {
+        this.#addPart(slot, write(values));
+        yield undefined;
       }
-      this.#held -= bytes;
-      left -= builder.rows;
-      yield { rows: builder.rows, columns: [builder.finish()] };
     }
+    if (this.#placeBytes > placeBytes) this.#rebuildSets();
+    return before - this.heldBytes();
+  }
+
+  /** Yields the values of a set, and then empties it. */
+  *takeValues(slot: number): Generator<Batch> {
+    const { codes, lists } = this.#sets;
+    const all = lists.values(slot);
+    for (let from = 0; from < all.length;) {
+      let to = Math.min(all.length, from + MAX_BATCH_ROWS);
+      while (codes.hasLongStrings && to - from > 1 && codes.longBytes(all, from, to) > PART_BYTES)
+        to = from + Math.floor((to - from) / 2);
+      yield { rows: to - from, columns: [codes.toVector(all.slice(from, to))] };
+      from = to;
+    }
+    this.#sets.clear(slot);
   }
 
   /** Adds values that are not in the slot's set, and will not come again. */
   addUnique(slot: number, { rows, columns }: Batch): void {
+    this.#plain.grow(this.#slots);
     this.#plain.add(slot, columns[0]!, { ts: NO_DOUBLES, from: 0, to: rows }, 0);
   }
 
   #addPart(slot: number, part: SetPart): void {
     if (this.parts.get(slot)?.push(part) === undefined) this.parts.set(slot, [part]);
-    this.#held += PLACE_BYTES;
+    this.#placeBytes += PLACE_BYTES;
   }
 
-  #counts(sets: readonly ReadonlySet<Key>[]): Vector {
-    const spilled = this.#plain.result(sets.length);
-    const data = Float64Array.from(sets, ({ size }, slot) => size + Number(valueOf(spilled, slot)));
+  /** Sets share their dictionary and blocks, so only a copy frees the memory of the emptied ones. */
+  #rebuildSets(): void {
+    const to = this.#slots;
+    const states = encodeSets(this.#sets, to, NO_PARTS);
+    const slots = Int32Array.from({ length: to }, (_, slot) => slot);
+    this.#sets = new ValueSets(this.type);
+    this.#sets.grow(to);
+    mergeSets(this.#sets, states, { slots, from: 0, to }, (slot, part) =>
+      this.#addPart(slot, part),
+    );
+  }
+
+  #counts(slots: number): Vector {
+    const data = newDoubles(slots);
+    for (let slot = 0; slot < slots; slot++) data[slot] = this.#sets.lists.length(slot);
+    if (this.parts.size > 0) {
+      this.#plain.grow(slots);
+      const spilled = this.#plain.result(slots);
+      for (const slot of this.parts.keys()) data[slot]! += Number(valueOf(spilled, slot));
+    }
     return { kind: 'f64', data, nullCount: 0 };
   }
 
-  #aggregated(sets: readonly ReadonlySet<Key>[]): Vector {
-    const rows = sets.reduce((total, set) => total + set.size, 0);
-    const builder = new ColumnBuilder(rows, this.type);
-    for (const set of sets) for (const key of set) builder.appendValue(valueOfKey(key), 1);
-    const values = builder.finish();
+  #aggregated(slots: number): Vector {
+    const { codes, lists } = this.#sets;
     const range = { ts: NO_DOUBLES, from: 0, to: 0 };
-    sets.forEach(({ size }, slot) => {
-      range.from = range.to;
-      range.to += size;
-      if (size > 0) this.#plain.add(slot, values, range, 0);
-    });
-    return this.#plain.result(sets.length);
+    this.#plain.grow(slots);
+    for (let slot = 0; slot < slots; slot++) {
+      range.to = lists.length(slot);
+      if (range.to > 0) this.#plain.add(slot, codes.toVector(lists.values(slot)), range, 0);
+    }
+    return this.#plain.result(slots);
   }
 }
 

@@ -1,7 +1,6 @@
 import { isStringType, isWideType, SqlType } from '@tdnode/common';
 import type { FunctionDefinition } from './aggregator.ts';
 import { mode, ValueCounts } from './mode.ts';
-import { neighbours } from './order-statistic.ts';
 import { Percentile } from './percentile.ts';
 import { isOrdered } from './types.ts';
 import type { Key } from './value-key.ts';
@@ -38,14 +37,12 @@ export const percentileDisc: FunctionDefinition = {
     example: 'select percentile_disc(0.5) within group (order by a) from t1',
   },
   accepts: isOrdered,
-  create({ type, parameters, isWhole, ticksPerSecond }) {
+  create(call) {
+    const { type, parameters, ticksPerSecond } = call;
     const isWide = type === SqlType.TIMESTAMP ? ticksPerSecond > 1000 : isWideType(type);
     // A list of doubles is far cheaper, where it is exact.
     if (isStringType(type) || isWide)
       return new ValueCounts(type, (counts) => keyAtRank(parameters, counts));
-    return new Percentile(
-      isWhole,
-      (values) => neighbours(values, rankOf(parameters, values.length))[0],
-    );
+    return new Percentile(call, (values) => values.neighbours(rankOf(parameters, values.count))[0]);
   },
 };

@@ -2,33 +2,40 @@
  * `percentile(column, p)`: exact, with linear interpolation between adjacent values. All values are
  * retained until the end, within the query's memory budget.
  */
-import { SqlType, type Vector } from '@tdnode/common';
-import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
-import { stringVector } from './cells.ts';
+import { SqlType, type StrVector, type Vector } from '@tdnode/common';
+import type { FunctionCall } from '@tdnode/contracts';
+import type { Aggregator, FunctionDefinition, RowRange, RowSlots } from './aggregator.ts';
 import { interpolate } from './interpolate.ts';
-import { neighbours } from './order-statistic.ts';
+import { NumberBags, type Ranked } from './number-bags.ts';
 import { asNumbers } from './ranges.ts';
+import { newDoubles } from './short-arrays.ts';
 import { isNumeric } from './types.ts';
-import { ValueLists, bytesOf, numbersOf } from './value-lists.ts';
+import { bytesOf, numbersOf } from './value-lists.ts';
 
 /** Keeps all values, and computes one number from them at the end. */
 export class Percentile implements Aggregator {
-  readonly #percentile: (values: Float64Array) => number;
+  readonly #percentile: (values: Ranked) => number;
   readonly #isWhole: boolean;
-  readonly #lists = new ValueLists();
+  readonly #bags: NumberBags;
 
-  constructor(isWhole: boolean, percentileOf: (values: Float64Array) => number) {
+  constructor(call: FunctionCall, percentileOf: (values: Ranked) => number) {
     this.#percentile = percentileOf;
-    this.#isWhole = isWhole;
+    this.#isWhole = call.isWhole;
+    this.#bags = new NumberBags(call);
   }
 
   grow(slots: number): void {
-    this.#lists.grow(slots);
+    this.#bags.grow(slots);
   }
 
   add(slot: number, input: Vector, range: RowRange): void {
     const { from, to } = range;
-    this.#lists.append(slot, asNumbers(input, from, to), from, to, input.nullCount === 0);
+    this.#bags.add(slot, asNumbers(input, from, to), from, to, input.nullCount === 0);
+  }
+
+  addRows(input: Vector, rows: RowSlots): boolean {
+    this.#bags.addRows(asNumbers(input, rows.from, rows.to), rows);
+    return true;
   }
 
   addStats(): boolean {
@@ -37,54 +44,65 @@ export class Percentile implements Aggregator {
 
   partial(slots: number, isPiece = false): Vector[] {
     const isResult = this.#isWhole && !isPiece;
-    const states: Uint8Array[] = [];
-    for (let slot = 0; slot < slots; slot++) states.push(this.#state(slot, isResult));
-    return [stringVector(states, slots)];
+    return [isResult ? this.#resultsAsStates(slots) : this.#bags.toVector(slots)];
   }
 
   merge(slot: number, partial: readonly Vector[], row: number): boolean {
-    const [states] = partial;
-    if (states?.kind === 'str') {
-      const { bytes, offsets } = states;
-      const values = numbersOf(bytes.subarray(offsets[row], offsets[row + 1]));
-      this.#lists.append(slot, values, 0, values.length, true);
-    }
+    const { bytes, offsets } = partial[0] as StrVector;
+    const numbers = numbersOf(bytes, offsets[row], offsets[row + 1]);
+    this.#bags.merge(slot, numbers, 0, numbers.length);
     return false;
   }
 
+  mergeRows(partial: readonly Vector[], { slots, from, to }: RowSlots): boolean {
+    const { bytes, offsets } = partial[0] as StrVector;
+    const first = offsets[from]!;
+    const numbers = numbersOf(bytes, first, offsets[to]);
+    for (let row = from; row < to; row++) {
+      const start = (offsets[row]! - first) / 8;
+      const end = (offsets[row + 1]! - first) / 8;
+      this.#bags.merge(slots[row]!, numbers, start, end);
+    }
+    return true;
+  }
+
   hasResult(slot: number): boolean {
-    return this.#lists.length(slot) > 0;
+    return this.#bags.hasValues(slot);
   }
 
   result(slots: number): Vector {
-    const data = new Float64Array(slots).fill(NaN);
-    for (let slot = 0; slot < slots; slot++) {
-      if (this.hasResult(slot)) data[slot] = this.#percentile(this.#lists.values(slot));
-    }
+    const data = newDoubles(slots);
+    for (let slot = 0; slot < slots; slot++)
+      data[slot] = this.hasResult(slot) ? this.#percentile(this.#bags.ranked(slot)) : NaN;
     return { kind: 'f64', data, nullCount: -1 };
   }
 
   heldBytes(): number {
-    return this.#lists.heldBytes;
+    return this.#bags.heldBytes;
   }
 
-  /** Encodes all values or, with `isResult`, only their percentile. */
-  #state(slot: number, isResult: boolean): Uint8Array {
-    const values = this.#lists.values(slot);
-    if (!isResult || values.length === 0) return bytesOf(values);
-    return bytesOf(new Float64Array([this.#percentile(values)]));
+  /** States whose only value is the percentile of their slot. */
+  #resultsAsStates(slots: number): StrVector {
+    const offsets = new Uint32Array(slots + 1);
+    const results = newDoubles(slots);
+    let count = 0;
+    for (let slot = 0; slot < slots; slot++) {
+      if (this.hasResult(slot)) results[count++] = this.#percentile(this.#bags.ranked(slot));
+      offsets[slot + 1] = 8 * count;
+    }
+    return { kind: 'str', offsets, bytes: bytesOf(results), nulls: undefined, nullCount: 0 };
   }
 }
 
-function nearest(values: Float64Array, percent: number): number {
-  const position = Math.floor((values.length * percent) / 100 + 0.5);
-  return position === 0 ? NaN : neighbours(values, position - 1)[0];
+function nearest(values: Ranked, percent: number): number {
+  const position = Math.floor((values.count * percent) / 100 + 0.5);
+  return position === 0 ? NaN : values.neighbours(position - 1)[0];
 }
 
-function interpolated(values: Float64Array, percent: number): number {
-  const place = (percent / 100) * (values.length - 1);
+function interpolated(values: Ranked, percent: number): number {
+  const place = (percent / 100) * (values.count - 1);
   const rank = Math.floor(place);
-  const [low, high] = neighbours(values, rank);
+  const [low, high] = values.neighbours(rank);
   return interpolate(low, high, place - rank);
 }
 
@@ -111,8 +129,7 @@ export const percentile: FunctionDefinition = {
   partialColumns: 1,
   accepts: isNumeric,
   result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
-  create: (call) =>
-    new Percentile(call.isWhole, (values) => interpolated(values, call.parameters[0]!)),
+  create: (call) => new Percentile(call, (values) => interpolated(values, call.parameters[0]!)),
 };
 
 export const percentileNearest: FunctionDefinition = {
@@ -129,5 +146,6 @@ export const percentileNearest: FunctionDefinition = {
   },
   // The result cannot be sent in place of a slot's values: the rank of a single value can round to
   // 0.
-  create: (call) => new Percentile(false, (values) => nearest(values, call.parameters[0]!)),
+  create: (call) =>
+    new Percentile({ ...call, isWhole: false }, (values) => nearest(values, call.parameters[0]!)),
 };

@@ -1,6 +1,6 @@
 import type { StrVector } from '@tdnode/common';
 import { maxNumber, minNumber } from '@tdnode/kernels';
-import { grown } from './aggregator.ts';
+import { grown, type RowSlots } from './aggregator.ts';
 import { interpolate } from './interpolate.ts';
 import { neighbours } from './order-statistic.ts';
 import { RankTree } from './rank-tree.ts';
@@ -55,6 +55,17 @@ export class QuantileSketches {
       return;
     }
     this.#changeTree(slot, (tree) => tree.add(data, from, to, isDense));
+  }
+
+  /** Adds each row to its own slot. Returns false, and does nothing, if a slot needs more than a list. */
+  tryAddRows(data: Float64Array, rows: RowSlots): boolean {
+    if (this.#keepsEnds || this.#trees.size > 0) return false;
+    const { slots, from, to } = rows;
+    const maxLength = EXACT_MAX - (to - from);
+    for (let row = from; row < to; row++)
+      if (this.#values.length(slots[row]!) > maxLength) return false;
+    this.#values.appendRows(data, rows);
+    return true;
   }
 
   /** Merges another sketch's encoded state. */

@@ -32,7 +32,7 @@ test('append, clear, read', () => {
       const { bytes, offsets } = lists.toVector(SLOTS, new Map([[2, Float64Array.of(7)]]));
       for (const [slot, values] of plain.entries())
         expect([...numbersOf(bytes.subarray(offsets[slot], offsets[slot + 1]))]).toEqual(
-          slot === 2 ? [7] : values,
+          slot === 2 ? [7, ...values] : values,
         );
     }),
   );

@@ -1,5 +1,6 @@
 import type { StrVector } from '@tdnode/common';
-import { grown, grownInts } from './aggregator.ts';
+import { grownLength, type RowSlots } from './aggregator.ts';
+import { NO_DOUBLES, NO_INTS, newDoubles, newInts } from './short-arrays.ts';
 
 /**
  * The largest block, in numbers. Blocks start small and double, since most queries have only one
@@ -12,174 +13,247 @@ const MAX_SHORT_CAPACITY = 1024;
 /** The initial capacity of a list, which then doubles. */
 const MIN_CAPACITY = 4;
 /** Up to this count, a loop copies faster than `set`. */
-const LOOP_COPY_MAX = 16;
+const LOOP_COPY_MAX = 32;
 
-const EMPTY = new Float64Array(0);
+/** The fields of a list's header. Its values begin at offset BASE of the array with the number ARRAY. */
+const LENGTH = 0;
+const CAPACITY = 1;
+const ARRAY = 2;
+const BASE = 3;
+const FIELDS = 4;
+
+/** The owner's way to make room in a full list, which is tried before the list grows. */
+export interface Shortener {
+  /** Shorter lists simply grow. */
+  readonly minLength: number;
+  shorten(slot: number): void;
+}
 
 /**
- * A growable list of non-NULL numbers per slot, as percentiles need. Short lists share blocks:
- * there may be nearly as many lists as rows, and a separate array would cost each 200 bytes and GC
- * time.
+ * A growable list of non-NULL numbers per slot. Short lists share blocks: there may be nearly as
+ * many lists as rows, and a separate array would cost each 200 bytes and GC time.
  */
 export class ValueLists {
-  #lengths: Float64Array = new Float64Array(0);
-  /** The capacity of each list; -1 if it was never used. */
-  #capacities: Int32Array = new Int32Array(0);
-  /**
-   * The address of a short list: `MAX_BLOCK_LENGTH` times its block number, plus its offset in the
-   * block.
-   */
-  #addresses: Float64Array = new Float64Array(0);
-  readonly #long = new Map<number, Float64Array>();
-  readonly #blocks: Float64Array[] = [];
-  /** The first free offset of the last block. */
-  #end = 0;
-  /** Free lists: the addresses that lists have vacated, by capacity. */
-  readonly #freeLists = new Map<number, number[]>();
-  /** The array of the list that was opened last, and the list's offset in it. */
-  #array: Float64Array = EMPTY;
-  #base = 0;
+  readonly #shortener: Shortener | undefined;
+  #headers = NO_INTS;
+  /** The blocks and the long lists. Number 0 is the array of all lists without capacity. */
+  readonly #arrays: Float64Array[] = [NO_DOUBLES];
+  /** The number of the newest block, and its first free offset. */
+  #block = 0;
+  #blockEnd = 0;
+  /** The places that lists have vacated, by the logarithm of their capacity: arrays and bases in turn. */
+  readonly #freePlaces: (number[] | undefined)[] = [];
   heldBytes = 0;
 
+  constructor(shortener?: Shortener) {
+    this.#shortener = shortener;
+  }
+
   grow(slots: number): void {
-    this.#lengths = grown(this.#lengths, slots, 0);
-    this.#capacities = grownInts(this.#capacities, slots);
-    this.#addresses = grown(this.#addresses, slots, 0);
+    if (slots * FIELDS <= this.#headers.length) return;
+    const headers = newInts(grownLength(this.#headers.length / FIELDS, slots) * FIELDS);
+    headers.set(this.#headers);
+    this.#headers = headers;
   }
 
   length(slot: number): number {
-    return this.#lengths[slot]!;
+    return this.#headers[slot * FIELDS + LENGTH]!;
   }
 
   /**
-   * The values of a slot in arrival order. The caller may reorder them. Valid until the next
-   * `append`.
+   * The values of a slot in arrival order. The caller may change them. Valid until a value is
+   * appended.
    */
   values(slot: number): Float64Array {
-    this.#open(slot);
-    return this.#array.subarray(this.#base, this.#base + this.#lengths[slot]!);
+    const base = this.baseOf(slot);
+    return this.arrayOf(slot).subarray(base, base + this.length(slot));
+  }
+
+  /** The array that has the `values` from `baseOf` on. A view costs more than a pass over a short list. */
+  arrayOf(slot: number): Float64Array {
+    return this.#arrays[this.#headers[slot * FIELDS + ARRAY]!]!;
+  }
+
+  baseOf(slot: number): number {
+    return this.#headers[slot * FIELDS + BASE]!;
+  }
+
+  /** Keeps the first `length` values. */
+  truncate(slot: number, length: number): void {
+    this.#headers[slot * FIELDS + LENGTH] = length;
   }
 
   /** Empties a slot and frees its storage. */
   clear(slot: number): void {
-    this.#release(slot, this.#capacities[slot]!, this.#addresses[slot]!);
-    this.#lengths[slot] = 0;
-    this.#capacities[slot] = 0;
+    this.#vacate(slot);
+    this.#headers.fill(0, slot * FIELDS, (slot + 1) * FIELDS);
   }
 
-  /** Appends the numbers of `data[from, to)`. */
+  /** Gives back the capacity that a long list does not use. */
+  trim(slot: number): void {
+    const capacity = capacityFor(Math.max(MAX_SHORT_CAPACITY, 2 * this.length(slot)));
+    if (capacity < this.#headers[slot * FIELDS + CAPACITY]!) this.#move(slot, capacity);
+  }
+
+  /** Appends the numbers of `data[from, to)`, skipping NaN. `isDense` promises that there is no NaN. */
   append(slot: number, data: Float64Array, from: number, to: number, isDense = false): void {
-    const length = this.#lengths[slot]!;
-    this.#reserve(slot, length + to - from);
-    const list = this.#array;
-    let at = this.#base + length;
-    if (isDense && to - from > LOOP_COPY_MAX) {
-      list.set(data.subarray(from, to), at);
+    for (let at = from; at < to;) {
+      const end = at + this.#makeRoom(slot, to - at);
+      this.#write(slot, data, at, end, isDense);
+      at = end;
+    }
+  }
+
+  /** Appends `data[from, to)`, which has no NaN, and does not call the `Shortener`. */
+  appendAll(slot: number, data: Float64Array, from: number, to: number): void {
+    this.#reserve(slot, this.length(slot) + to - from);
+    this.#write(slot, data, from, to, true);
+  }
+
+  /** Appends the number of each row to the list of its slot, skipping NaN. */
+  appendRows(data: Float64Array, { slots, from, to }: RowSlots): void {
+    const headers = this.#headers;
+    const arrays = this.#arrays;
+    for (let row = from; row < to; row++) {
+      const value = data[row]!;
+      if (value !== value) continue;
+      const at = slots[row]! * FIELDS;
+      if (headers[at + LENGTH] === headers[at + CAPACITY]) this.#makeRoom(slots[row]!, 1);
+      const length = headers[at + LENGTH]!;
+      arrays[headers[at + ARRAY]!]![headers[at + BASE]! + length] = value;
+      headers[at + LENGTH] = length + 1;
+    }
+  }
+
+  /**
+   * Encodes the lists as strings, which `numbersOf` decodes. The `prefixes` go before the values of
+   * their slots.
+   */
+  toVector(slots: number, prefixes: ReadonlyMap<number, Float64Array>): StrVector {
+    const offsets = new Uint32Array(slots + 1);
+    for (const [slot, prefix] of prefixes) if (slot < slots) offsets[slot + 1] = prefix.byteLength;
+    for (let slot = 0; slot < slots; slot++)
+      offsets[slot + 1]! += offsets[slot]! + 8 * this.length(slot);
+    const numbers = newDoubles(offsets[slots]! / 8);
+    for (const [slot, prefix] of prefixes)
+      if (slot < slots) numbers.set(prefix, offsets[slot]! / 8);
+    for (let slot = 0; slot < slots; slot++) {
+      const length = this.length(slot);
+      const at = offsets[slot + 1]! / 8 - length;
+      copyNumbers(this.arrayOf(slot), this.baseOf(slot), numbers, at, length);
+    }
+    return { kind: 'str', offsets, bytes: bytesOf(numbers), nulls: undefined, nullCount: 0 };
+  }
+
+  #write(slot: number, data: Float64Array, from: number, to: number, isDense: boolean): void {
+    const list = this.arrayOf(slot);
+    const base = this.baseOf(slot);
+    let at = base + this.length(slot);
+    if (isDense) {
+      copyNumbers(data, from, list, at, to - from);
       at += to - from;
     } else {
       for (let i = from; i < to; i++) {
         const value = data[i]!;
         list[at] = value;
-        if (value === value) at++;
+        at += +(value === value);
       }
     }
-    this.#lengths[slot] = at - this.#base;
+    this.truncate(slot, at - base);
   }
 
-  /**
-   * Encodes the lists as strings, which `numbersOf` decodes. `others` overrides the content of some
-   * slots.
-   */
-  toVector(slots: number, others: ReadonlyMap<number, Float64Array>): StrVector {
-    const offsets = new Uint32Array(slots + 1);
-    for (let slot = 0; slot < slots; slot++)
-      offsets[slot + 1] = offsets[slot]! + 8 * (others.get(slot)?.length ?? this.#lengths[slot]!);
-    const numbers = new Float64Array(offsets[slots]! / 8);
-    for (let slot = 0; slot < slots; slot++) {
-      const at = offsets[slot]! / 8;
-      const other = others.get(slot);
-      if (other !== undefined) numbers.set(other, at);
-      else this.#copy(slot, numbers, at);
+  /** Makes room for at least one of `count` values. Returns how many fit. */
+  #makeRoom(slot: number, count: number): number {
+    const at = slot * FIELDS;
+    const length = this.length(slot);
+    const capacity = this.#headers[at + CAPACITY]!;
+    if (length + count <= capacity) return count;
+    const minLength = this.#shortener?.minLength ?? Infinity;
+    if (capacity < minLength) this.#reserve(slot, Math.min(length + count, minLength));
+    else if (length === capacity) {
+      this.#shortener!.shorten(slot);
+      // Half of the list is left free, so that the work of shortening is spread over as many values.
+      this.#reserve(slot, Math.max(1, 2 * this.length(slot)));
     }
-    return { kind: 'str', offsets, bytes: bytesOf(numbers), nulls: undefined, nullCount: 0 };
+    return Math.min(count, this.#headers[at + CAPACITY]! - this.length(slot));
   }
 
-  #copy(slot: number, target: Float64Array, at: number): void {
-    const length = this.#lengths[slot]!;
-    if (length > LOOP_COPY_MAX) {
-      target.set(this.values(slot), at);
-      return;
-    }
-    this.#open(slot);
-    for (let i = 0; i < length; i++) target[at + i] = this.#array[this.#base + i]!;
-  }
-
-  #open(slot: number): void {
-    const capacity = this.#capacities[slot]!;
-    if (capacity > MAX_SHORT_CAPACITY) {
-      this.#array = this.#long.get(slot)!;
-      this.#base = 0;
-    } else if (capacity > 0) {
-      const address = this.#addresses[slot]!;
-      this.#array = this.#blocks[Math.floor(address / MAX_BLOCK_LENGTH)]!;
-      this.#base = address % MAX_BLOCK_LENGTH;
-    } else {
-      this.#array = EMPTY;
-      this.#base = 0;
-    }
-  }
-
-  /** Opens a list, growing it to a capacity of at least `length`. */
   #reserve(slot: number, length: number): void {
-    this.#open(slot);
-    const capacity = this.#capacities[slot]!;
-    if (length <= capacity) return;
-    const [array, base, address] = [this.#array, this.#base, this.#addresses[slot]!];
-    let larger = Math.max(MIN_CAPACITY, capacity * 2);
-    while (larger < length) larger *= 2;
-    const long = larger > MAX_SHORT_CAPACITY ? this.#newArray(larger) : undefined;
-    if (long === undefined) this.#addresses[slot] = this.#allocate(larger);
-    this.#release(slot, capacity, address);
-    if (long !== undefined) this.#long.set(slot, long);
-    this.#capacities[slot] = larger;
-    this.#open(slot);
-    const used = this.#lengths[slot]!;
-    for (let i = 0; i < used; i++) this.#array[this.#base + i] = array[base + i]!;
+    if (length > this.#headers[slot * FIELDS + CAPACITY]!) this.#move(slot, capacityFor(length));
   }
 
-  /** Frees the storage of a list that has moved or been cleared. */
-  #release(slot: number, capacity: number, address: number): void {
+  /** Moves a list to a place of another capacity. */
+  #move(slot: number, capacity: number): void {
+    const oldArray = this.arrayOf(slot);
+    const oldBase = this.baseOf(slot);
+    this.#vacate(slot);
+    this.#place(slot, capacity);
+    copyNumbers(oldArray, oldBase, this.arrayOf(slot), this.baseOf(slot), this.length(slot));
+  }
+
+  #place(slot: number, capacity: number): void {
+    const at = slot * FIELDS;
+    const headers = this.#headers;
+    const free = this.#freePlaces[logarithmOf(capacity)];
+    headers[at + CAPACITY] = capacity;
+    if (capacity > MAX_SHORT_CAPACITY) {
+      headers[at + ARRAY] = this.#newArray(capacity);
+      headers[at + BASE] = 0;
+    } else if (free !== undefined && free.length > 0) {
+      headers[at + BASE] = free.pop()!;
+      headers[at + ARRAY] = free.pop()!;
+    } else {
+      if (this.#blockEnd + capacity > this.#arrays[this.#block]!.length) this.#addBlock(capacity);
+      headers[at + ARRAY] = this.#block;
+      headers[at + BASE] = this.#blockEnd;
+      this.#blockEnd += capacity;
+    }
+  }
+
+  #vacate(slot: number): void {
+    const capacity = this.#headers[slot * FIELDS + CAPACITY]!;
+    const array = this.#headers[slot * FIELDS + ARRAY]!;
     if (capacity > MAX_SHORT_CAPACITY) {
       this.heldBytes -= capacity * 8;
-      this.#long.delete(slot);
-    } else if (capacity > 0) this.#addToFreeList(capacity, address);
+      this.#arrays[array] = NO_DOUBLES;
+    } else if (capacity > 0)
+      (this.#freePlaces[logarithmOf(capacity)] ??= []).push(array, this.baseOf(slot));
   }
 
-  #newArray(length: number): Float64Array {
+  #addBlock(capacity: number): void {
+    const doubled = 2 * this.#arrays[this.#block]!.length;
+    const length = Math.min(MAX_BLOCK_LENGTH, Math.max(MIN_BLOCK_LENGTH, doubled, capacity));
+    this.#block = this.#newArray(length);
+    this.#blockEnd = 0;
+  }
+
+  /** Returns its number. */
+  #newArray(length: number): number {
     this.heldBytes += length * 8;
-    return new Float64Array(length);
+    return this.#arrays.push(newDoubles(length)) - 1;
   }
+}
 
-  #allocate(capacity: number): number {
-    const free = this.#freeLists.get(capacity)?.pop();
-    if (free !== undefined) return free;
-    const size = this.#blocks.at(-1)?.length ?? 0;
-    if (this.#end + capacity > size) {
-      this.#blocks.push(
-        this.#newArray(Math.min(MAX_BLOCK_LENGTH, Math.max(MIN_BLOCK_LENGTH, size * 2, capacity))),
-      );
-      this.#end = 0;
-    }
-    const address = (this.#blocks.length - 1) * MAX_BLOCK_LENGTH + this.#end;
-    this.#end += capacity;
-    return address;
-  }
+function capacityFor(length: number): number {
+  let capacity = MIN_CAPACITY;
+  while (capacity < length) capacity *= 2;
+  return capacity;
+}
 
-  #addToFreeList(capacity: number, address: number): void {
-    const free = this.#freeLists.get(capacity);
-    if (free === undefined) this.#freeLists.set(capacity, [address]);
-    else free.push(address);
-  }
+function logarithmOf(powerOfTwo: number): number {
+  return 31 - Math.clz32(powerOfTwo);
+}
+
+/** Copies `count` numbers to a range that does not overlap theirs. */
+export function copyNumbers(
+  source: Float64Array,
+  from: number,
+  target: Float64Array,
+  at: number,
+  count: number,
+): void {
+  if (count > LOOP_COPY_MAX) target.set(source.subarray(from, from + count), at);
+  else for (let i = 0; i < count; i++) target[at + i] = source[from + i]!;
 }
 
 /** A byte view of the numbers, for a string vector. */
@@ -187,9 +261,11 @@ export function bytesOf(values: Float64Array): Uint8Array {
   return new Uint8Array(values.buffer, values.byteOffset, values.byteLength);
 }
 
-/** The inverse of `bytesOf`. It copies, since the bytes may be unaligned. */
-export function numbersOf(bytes: Uint8Array): Float64Array {
-  const values = new Float64Array(bytes.length >> 3);
-  bytesOf(values).set(bytes);
+/** The inverse of `bytesOf`, for `bytes[from, to)`. It is a view, unless they are unaligned. */
+export function numbersOf(bytes: Uint8Array, from = 0, to = bytes.length): Float64Array {
+  const start = bytes.byteOffset + from;
+  if (start % 8 === 0) return new Float64Array(bytes.buffer, start, (to - from) / 8);
+  const values = new Float64Array((to - from) / 8);
+  bytesOf(values).set(bytes.subarray(from, to));
   return values;
 }

@@ -150,6 +150,7 @@ export function functionCallOf(
     tracksRow,
     carries,
     ...(columns.exprs.featureLevel >= Level.exactStates && { hasExactState: true }),
+    ...(columns.exprs.featureLevel >= Level.typedStates && { hasTypedState: true }),
   };
 }
 

@@ -136,6 +136,17 @@ async function* withNext(
   if (held !== undefined) yield [held, undefined];
 }
 
+/** Runs the steps, and pauses between them when that is due. */
+async function withPauses<Result>(
+  steps: Generator<undefined, Result>,
+  host: Host,
+): Promise<Result> {
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done === true) return step.value;
+    if (host.isDue()) await host.pause();
+  }
+}
+
 class Merging {
   readonly #merge: AggregateMerge;
   readonly #columns: readonly PlanColumn[];
@@ -165,7 +176,10 @@ class Merging {
       if (this.#merger.reserve(host.memory.budgetBytes * SHARE_OF_SLOTS.value)) continue;
       // Only another thread may have the disk.
       host.expect?.(Infinity);
-      if (this.#spillSets() && this.#merger.reserve(host.memory.budgetBytes * SHARE_OF_SLOTS.value))
+      if (
+        (await this.#spillSets()) &&
+        this.#merger.reserve(host.memory.budgetBytes * SHARE_OF_SLOTS.value)
+      )
         continue;
       if (host.newFile === undefined || this.#merger.groups.slots < 2) this.#merger.charge();
       else {
@@ -211,7 +225,7 @@ class Merging {
       }
       if (cut < batch.rows) await this.#add(sliceBatch(batch, cut, batch.rows));
       last = batch;
-      if (this.#distinct.length > 0 && !this.#merger.reserve(Infinity)) this.#spillSets();
+      if (this.#distinct.length > 0 && !this.#merger.reserve(Infinity)) await this.#spillSets();
       isFull = this.#merger.charge() > maxBytes || this.#merger.groups.slots >= SLOTS_AT_ONCE.value;
     }
     if (last === undefined || this.#merger.groups.slots > 0) yield* this.#results();
@@ -230,7 +244,8 @@ class Merging {
       this.#rows = 0;
       await pause();
     }
-    if (this.#distinct.some(({ isFull }) => isFull)) this.#spillSets();
+    for (const distinct of this.#distinct) await withPauses(distinct.catchUp(), this.#host);
+    if (this.#distinct.some(({ isFull }) => isFull)) await this.#spillSets();
   }
 
   get #distinct(): Distinct[] {
@@ -238,19 +253,20 @@ class Merging {
   }
 
   /** Moves large sets to disk. Returns whether that was most of the sets, so that the slots may stay. */
-  #spillSets(): boolean {
+  async #spillSets(): Promise<boolean> {
     if (this.#host.newFile === undefined) return false;
     this.#sets ??= new SpilledSets(this.#host);
-    const freed = this.#sets.spill(this.#distinct);
+    const freed = await withPauses(this.#sets.spill(this.#distinct), this.#host);
     return freed > this.#distinct.reduce((sum, aggregator) => sum + aggregator.heldBytes(), 0);
   }
 
   /** Yields the results of the states that have been merged, and gives back their memory. */
   async *#results(): AsyncGenerator<Batch> {
     const { isDue, pause } = this.#host;
+    for (const distinct of this.#distinct) await withPauses(distinct.removeRepeats(), this.#host);
     if (this.#distinct.some(({ parts }) => parts.size > 0)) {
       // The sort of the spilled values needs the memory of the others.
-      this.#spillSets();
+      await this.#spillSets();
       this.#merger.charge();
       await this.#sets!.finish(this.#distinct);
     }
@@ -272,7 +288,7 @@ class Merging {
     // A state with a large set would be too long a row for the sort.
     for await (const batch of rest) {
       await this.#add(batch);
-      this.#spillSets();
+      await this.#spillSets();
       yield* this.#takeStates();
     }
   }

@@ -1,5 +1,6 @@
 import { decodeBatch, encodeBatch, type Batch, type ScratchFile } from '@tdnode/common';
-import type { Distinct, SetPart } from '../../functions/distinct.ts';
+import type { Distinct } from '../../functions/distinct.ts';
+import type { SetPart } from '../../functions/set-states.ts';
 import { takeBatch } from '../../operators/vectors.ts';
 import { RowOrder } from '../../sort/row-order.ts';
 import { sortRows } from './sort-rows.ts';
@@ -31,11 +32,14 @@ export class SpilledSets {
     return this.#file === undefined;
   }
 
-  /** Writes the large sets of these aggregators, and returns the memory that this frees. */
-  spill(aggregators: readonly Distinct[]): number {
+  /**
+   * Writes the large sets of these aggregators. Yields between pieces of work, and returns the
+   * memory that this frees.
+   */
+  *spill(aggregators: readonly Distinct[]): Generator<undefined, number> {
     let freed = 0;
     for (const aggregator of aggregators)
-      freed += aggregator.spill((values) => this.#write(values));
+      freed += yield* aggregator.spill((values) => this.#write(values));
     return freed;
   }
 

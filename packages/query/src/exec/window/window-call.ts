@@ -50,6 +50,7 @@ export class WindowCall {
       tracksRow: false,
       carries: false,
       hasExactState: true,
+      hasTypedState: true,
     };
   }
 

@@ -1,0 +1,161 @@
+import type { SqlType } from '@tdnode/common';
+import {
+  DEDUPLICATED_PER_STEP,
+  MAX_PAIRED_VALUES,
+  MIN_DEDUPLICATED_VALUES,
+} from '../tuning/thresholds.ts';
+import { grownInts, type RowSlots } from './aggregator.ts';
+import { removeRepeats, removeRepeatsByPairs, searchBytes } from './remove-repeats.ts';
+import { NO_INTS } from './short-arrays.ts';
+import { ValueCodes } from './value-codes.ts';
+import { ValueLists } from './value-lists.ts';
+
+/** A merged list is searched for repeats when it has grown by this factor since its last search. */
+const DUE_GROWTH = 2;
+/** If the caller has not run that search by this factor, the next merge does. */
+const OVERDUE_GROWTH = 4;
+/** Repeats of long strings up to this size are not worth a search of all lists. */
+const SPARE_LONG_BYTES = 64 * 1024;
+
+/**
+ * A set of values per slot, as a list of their codes. New codes are only appended, and the repeats
+ * are removed when the list is full. Unlike a hash table for each slot, that needs little memory
+ * for a small set, and touches memory in sequence for a large one.
+ */
+export class ValueSets {
+  readonly codes: ValueCodes;
+  /** After `settle`, no list has repeats. */
+  readonly lists: ValueLists;
+  #slots = 0;
+  /** The length of each list's beginning that has no repeats; -1 for none. */
+  #uniqueLengths = NO_INTS;
+  /** The slots whose lists wait for `catchUp`. */
+  readonly #due = new Set<number>();
+  /** The greatest length that a merge has given a list. */
+  #longest = 0;
+  /**
+   * An encoded state repeats a string for each slot that has it. So long strings are also charged
+   * for each time that they are listed: at most this much, and this much at the last exact count.
+   */
+  #longBytes = 0;
+  #countedLongBytes = 0;
+
+  constructor(type: SqlType) {
+    this.codes = new ValueCodes(type);
+    this.lists = new ValueLists({
+      minLength: MIN_DEDUPLICATED_VALUES.value,
+      shorten: (slot) => this.#deduplicateNow(slot),
+    });
+  }
+
+  get heldBytes(): number {
+    const listBytes = this.lists.heldBytes + searchBytes(this.#longest);
+    return listBytes + this.codes.byteSize + this.#longBytes;
+  }
+
+  grow(slots: number): void {
+    this.#slots = Math.max(this.#slots, slots);
+    this.lists.grow(slots);
+    this.#uniqueLengths = grownInts(this.#uniqueLengths, slots);
+  }
+
+  /** Adds `codes[from, to)`, skipping NaN. `isDense` promises that there is no NaN. */
+  add(slot: number, codes: Float64Array, from: number, to: number, isDense: boolean): void {
+    this.lists.append(slot, codes, from, to, isDense);
+    this.#chargeLongStrings(codes, from, to);
+  }
+
+  addRows(codes: Float64Array, rows: RowSlots): void {
+    this.lists.appendRows(codes, rows);
+    this.#chargeLongStrings(codes, rows.from, rows.to);
+  }
+
+  /** Adds `codes[from, to)`, which are all different. It leaves a long search to `catchUp`. */
+  merge(slot: number, codes: Float64Array, from: number, to: number): void {
+    if (from === to) return;
+    const isFirst = this.lists.length(slot) === 0;
+    this.lists.appendAll(slot, codes, from, to);
+    const length = this.lists.length(slot);
+    if (isFirst) this.#uniqueLengths[slot] = length;
+    else if (length >= MIN_DEDUPLICATED_VALUES.value) this.#schedule(slot, length);
+    this.#chargeLongStrings(codes, from, to);
+  }
+
+  /** Removes the repeats that `merge` has left. Yields between pieces of work. */
+  *catchUp(): Generator<undefined> {
+    for (const slot of this.#due) {
+      this.#setUnique(slot, yield* removeRepeats(this.lists.values(slot)));
+      yield undefined;
+    }
+  }
+
+  /** Removes all repeats. Yields between pieces of work. */
+  *settle(): Generator<undefined> {
+    const step = DEDUPLICATED_PER_STEP.value;
+    for (let slot = 0, work = 0; slot < this.#slots; slot++) {
+      const length = this.lists.length(slot);
+      if (length === 0 || length === this.#uniqueLengths[slot]) continue;
+      if (length <= step) this.#deduplicateNow(slot);
+      else this.#setUnique(slot, yield* removeRepeats(this.lists.values(slot)));
+      work += length;
+      if (work < step) continue;
+      work = 0;
+      yield undefined;
+    }
+  }
+
+  /** `settle` without pauses. */
+  settleNow(): void {
+    for (const _ of this.settle());
+  }
+
+  clear(slot: number): void {
+    this.lists.clear(slot);
+    this.#setUnique(slot, 0);
+  }
+
+  #schedule(slot: number, length: number): void {
+    this.#longest = Math.max(this.#longest, length);
+    const unique = this.#uniqueLengths[slot]!;
+    if (length <= DUE_GROWTH * unique) return;
+    const isOverdue = this.#due.has(slot) && length > OVERDUE_GROWTH * unique;
+    if (isOverdue || length <= DEDUPLICATED_PER_STEP.value) this.#deduplicateNow(slot);
+    else this.#due.add(slot);
+  }
+
+  #deduplicateNow(slot: number): void {
+    const { lists } = this;
+    const length = lists.length(slot);
+    if (length <= MAX_PAIRED_VALUES.value) {
+      const base = lists.baseOf(slot);
+      this.#setUnique(slot, removeRepeatsByPairs(lists.arrayOf(slot), base, base + length) - base);
+      return;
+    }
+    const search = removeRepeats(lists.values(slot));
+    let step = search.next();
+    while (step.done !== true) step = search.next();
+    this.#setUnique(slot, step.value);
+  }
+
+  #setUnique(slot: number, length: number): void {
+    this.lists.truncate(slot, length);
+    this.#uniqueLengths[slot] = length;
+    if (this.#due.size > 0) this.#due.delete(slot);
+  }
+
+  #chargeLongStrings(codes: Float64Array, from: number, to: number): void {
+    if (!this.codes.hasLongStrings) return;
+    const { lists } = this;
+    this.#longBytes += this.codes.longBytes(codes, from, to);
+    // The size of the lists is a part of the limit, so that a pass over all of them is rare.
+    const limit = DUE_GROWTH * this.#countedLongBytes + lists.heldBytes + SPARE_LONG_BYTES;
+    if (this.#longBytes <= limit) return;
+    this.settleNow();
+    this.#longBytes = 0;
+    for (let slot = 0; slot < this.#slots; slot++) {
+      const base = lists.baseOf(slot);
+      this.#longBytes += this.codes.longBytes(lists.arrayOf(slot), base, base + lists.length(slot));
+    }
+    this.#countedLongBytes = this.#longBytes;
+  }
+}
