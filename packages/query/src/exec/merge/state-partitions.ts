@@ -13,7 +13,7 @@ import {
   type Vector,
 } from '@tdnode/common';
 import { asNumbers } from '../../functions/ranges.ts';
-import { hashBytes, viewOf } from '../../operators/byte-words.ts';
+import { hashBytes, viewOf } from '../../functions/hashing/byte-words.ts';
 import { concatRuns, takeBatch } from '../../operators/vectors.ts';
 import { SHARE_OF_PARTITIONED_STATES } from '../../tuning/thresholds.ts';
 import type { RunningHost } from '../host/plan-host.ts';
