@@ -128,6 +128,8 @@ export interface Aggregator {
   settle?(): void;
   /** For functions that retain values: bytes used beyond the fixed state per slot. */
   heldBytes?(): number;
+  /** The `heldBytes` at which a fragment sends its states, if that is not `MAX_HELD_BYTES`. */
+  maxHeldBytes?(): number;
 }
 
 /** The state of a series function for one table. */

@@ -90,6 +90,8 @@ export class AggregateRun implements SlotStates {
   readonly #pieceBytes: number;
   /** Bytes of values retained by the aggregators and origins. */
   #heldBytes = 0;
+  /** The same, as a share of what may be held until the states are sent. */
+  #heldShare = 0;
   readonly #inputs = new BlockInputs();
   readonly #stretches = new Stretches();
   readonly #feeder: CallFeeder;
@@ -156,7 +158,7 @@ export class AggregateRun implements SlotStates {
    */
   get isFull(): boolean {
     const { slots } = this.groups;
-    const isHeavy = this.#heldBytes >= Math.min(MAX_HELD_BYTES.value, this.#pieceBytes / 4);
+    const isHeavy = this.#heldShare >= 1 || this.#heldBytes >= this.#pieceBytes / 4;
     if ((slots < SLOTS_PER_CHECK.value && !isHeavy) || !this.#canSplit) return false;
     if (isHeavy || (slots >= MAX_OWN_SLOTS.value && this.#hasOwnSlots)) return true;
     if (this.#isSparse) return true;
@@ -241,7 +243,12 @@ export class AggregateRun implements SlotStates {
    */
   updateHeldBytes(): void {
     let bytes = this.origins.heldBytes;
-    for (const aggregator of this.aggregators) bytes += aggregator.heldBytes?.() ?? 0;
+    this.#heldShare = bytes / MAX_HELD_BYTES.value;
+    for (const aggregator of this.aggregators) {
+      const held = aggregator.heldBytes?.() ?? 0;
+      bytes += held;
+      this.#heldShare += held / (aggregator.maxHeldBytes?.() ?? MAX_HELD_BYTES.value);
+    }
     if (bytes === this.#heldBytes) return;
     this.#heldBytes = bytes;
     this.#updateClaim();
