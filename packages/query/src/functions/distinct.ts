@@ -2,7 +2,7 @@
 import { MAX_BATCH_ROWS, SqlType } from '@tdnode/common';
 import type { Batch, CodedColumn, StrVector, Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import { MIN_SPILLED_VALUES } from '../tuning/thresholds.ts';
+import { MAX_HELD_BYTES, MAX_HELD_SET_BYTES, MIN_SPILLED_VALUES } from '../tuning/thresholds.ts';
 import type { Aggregator, FunctionDefinition, RowRange, RowSlots } from './aggregator.ts';
 import { avg } from './avg.ts';
 import { stringVector, valueOf } from './cells.ts';
@@ -115,7 +115,7 @@ export class Distinct implements Aggregator {
   }
 
   hasResult(slot: number): boolean {
-    return this.#sets.lists.length(slot) > 0 || this.parts.has(slot);
+    return this.#sets.hasValues(slot) || this.parts.has(slot);
   }
 
   result(slots: number): Vector {
@@ -126,6 +126,10 @@ export class Distinct implements Aggregator {
   heldBytes(): number {
     const jsonBytes = this.#hasTypedState ? 0 : JSON_FACTOR * this.#sets.lists.heldBytes;
     return this.#sets.heldBytes + jsonBytes + this.#placeBytes;
+  }
+
+  maxHeldBytes(): number {
+    return this.#hasTypedState ? MAX_HELD_SET_BYTES.value : MAX_HELD_BYTES.value;
   }
 
   /**

@@ -1,15 +1,15 @@
 /**
- * Selects the k-th smallest of many numbers by quickselect. For large inputs, a sorted sample first
- * brackets the k-th value.
+ * Selects the k-th smallest of many numbers by quickselect, in place. Among many candidates, a
+ * sample gives a pivot close to that value, as in the algorithm of Floyd and Rivest.
  */
 import { MIN_SAMPLED_VALUES } from '../tuning/thresholds.ts';
 import { NO_DOUBLES } from './short-arrays.ts';
 
-const SAMPLE = 2048;
-/** Sample positions kept on each side of the expected one: seven standard deviations. */
-const SAMPLE_MARGIN = 160;
 /** Its multiples spread the pivots evenly, whatever the order of the values. */
 const GOLDEN_RATIO = 0.618_033_988_75;
+const MAX_SAMPLE = 1024;
+
+const samples = new Float64Array(MAX_SAMPLE);
 
 type Neighbours = readonly [number, number];
 
@@ -19,12 +19,7 @@ type Neighbours = readonly [number, number];
  * Both arrays may be reordered.
  */
 export function neighbours(values: Float64Array, rank: number, counted = NO_DOUBLES): Neighbours {
-  const isSampled = counted.length === 0 && values.length >= MIN_SAMPLED_VALUES.value;
-  const bracket = isSampled ? bySample(values, rank) : undefined;
-  const found =
-    bracket === undefined
-      ? select(values, counted, rank, NaN)
-      : select(bracket.values, counted, rank - bracket.below, bracket.above);
+  const found = select(values, counted, rank);
   return found[0] === 0 ? [zeroAt(values, counted, rank), found[1]] : found;
 }
 
@@ -35,27 +30,24 @@ export function totalCount(counted: Float64Array, from = 0, to = counted.length)
   return total;
 }
 
-/** `next` is the smallest value above all of these, or NaN. */
-function select(
-  values: Float64Array,
-  counted: Float64Array,
-  rank: number,
-  next: number,
-): Neighbours {
+function select(values: Float64Array, counted: Float64Array, rank: number): Neighbours {
   // The candidates are `values[from, to)` and `counted[countedFrom, countedTo)`.
   let from = 0;
   let to = values.length;
   let countedFrom = 0;
   let countedTo = counted.length;
   let wanted = rank;
-  let above = next;
+  /** The smallest value above the candidates; NaN if there is none. */
+  let above = NaN;
+  const minSampled = MIN_SAMPLED_VALUES.value;
   for (let round = 1; ; round++) {
     const place = (round * GOLDEN_RATIO) % 1;
     const pairs = (countedTo - countedFrom) / 2;
-    const pivot =
-      to - from >= pairs
-        ? values[from + Math.floor(place * (to - from))]!
-        : counted[countedFrom + 2 * Math.floor(place * pairs)]!;
+    let pivot: number;
+    if (pairs > to - from) pivot = counted[countedFrom + 2 * Math.floor(place * pairs)]!;
+    else if (pairs === 0 && to - from >= minSampled)
+      pivot = sampledPivot(values.subarray(from, to), wanted, place);
+    else pivot = values[from + Math.floor(place * (to - from))]!;
     const lowerEnd = moveLower(values, from, to, pivot);
     const countedLowerEnd = moveCounted(counted, countedFrom, countedTo, pivot, false);
     const lower = lowerEnd - from + totalCount(counted, countedFrom, countedLowerEnd);
@@ -65,9 +57,16 @@ function select(
       above = pivot;
       continue;
     }
-    from = moveEqual(values, lowerEnd, to, pivot);
-    countedFrom = moveCounted(counted, countedLowerEnd, countedTo, pivot, true);
-    wanted -= lower + from - lowerEnd + totalCount(counted, countedLowerEnd, countedFrom);
+    if (lower > 0) {
+      from = lowerEnd;
+      countedFrom = countedLowerEnd;
+      wanted -= lower;
+      continue;
+    }
+    // The pivot is the least candidate, so only the removal of its copies makes progress.
+    from = moveEqual(values, from, to, pivot);
+    countedFrom = moveCounted(counted, countedFrom, countedTo, pivot, true);
+    wanted -= from - lowerEnd + totalCount(counted, countedLowerEnd, countedFrom);
     // Now rank 0 is the first value above the pivot.
     if (wanted < -1) return [pivot, pivot];
     if (from === to && countedFrom === countedTo) return [pivot, above === above ? above : pivot];
@@ -77,6 +76,22 @@ function select(
         Math.min(least(values, from, to, 1), least(counted, countedFrom, countedTo, 2)),
       ];
   }
+}
+
+/** A value a little nearer to the middle than that at `rank`, so that the rank is in the smaller part. */
+function sampledPivot(values: Float64Array, rank: number, place: number): number {
+  const sample = samples.subarray(0, Math.min(MAX_SAMPLE, Math.ceil(Math.sqrt(values.length) / 2)));
+  const step = values.length / sample.length;
+  for (let i = 0; i < sample.length; i++) sample[i] = values[Math.floor((i + place) * step)]!;
+  sample.sort();
+  const share = rank / values.length;
+  // Two standard deviations of the sample's rank.
+  const margin = 2 * Math.sqrt(sample.length * share * (1 - share)) + 1;
+  const middle = sample.length / 2;
+  const expected = share * sample.length;
+  const position =
+    share < 1 / 2 ? Math.min(middle, expected + margin) : Math.max(middle, expected - margin);
+  return sample[Math.floor(position)]!;
 }
 
 /** Moves the values below the pivot to the front, without a branch. Returns where they end. */
@@ -137,43 +152,4 @@ function zeroAt(values: Float64Array, counted: Float64Array, rank: number): numb
     if (values[at]! < 0 || Object.is(values[at], -0)) negative++;
   for (let at = 0; at < counted.length; at += 2) if (counted[at]! < 0) negative += counted[at + 1]!;
   return rank < negative ? -0 : 0;
-}
-
-interface Bracket {
-  readonly values: Float64Array;
-  /** The number of lower values. */
-  readonly below: number;
-  /** The smallest of the higher values; NaN if there is none. */
-  readonly above: number;
-}
-
-/**
- * The values around a rank, bracketed by a sample. Undefined if the bracket misses the rank or
- * contains too many values.
- */
-function bySample(values: Float64Array, rank: number): Bracket | undefined {
-  const step = Math.floor(values.length / SAMPLE);
-  const sample = new Float64Array(SAMPLE);
-  for (let i = 0; i < SAMPLE; i++) sample[i] = values[i * step]!;
-  sample.sort();
-  const position = Math.floor((rank / values.length) * SAMPLE);
-  const from = position < SAMPLE_MARGIN ? -Infinity : sample[position - SAMPLE_MARGIN]!;
-  const to = position + SAMPLE_MARGIN >= SAMPLE ? Infinity : sample[position + SAMPLE_MARGIN]!;
-  const inside = new Float64Array(values.length >> 1);
-  let count = 0;
-  let below = 0;
-  let above = Infinity;
-  for (let i = 0; i < values.length; i++) {
-    const value = values[i]!;
-    if (value < from) below++;
-    else if (value > to) {
-      if (value < above) above = value;
-    } else inside[count++] = value; // writes past the end are dropped; checked below
-  }
-  if (count > inside.length || rank < below || rank >= below + count) return undefined;
-  return {
-    values: inside.subarray(0, count),
-    below,
-    above: below + count < values.length ? above : NaN,
-  };
 }

@@ -107,7 +107,9 @@ class OffsetRange {
     }
     this.least = least;
     this.greatest = greatest;
-    const maxBits = Math.min(MAX_OFFSET, BITMAP_BITS_PER_VALUE.value * values.length);
+    // A bitmap takes no more memory than `searchBytes` has announced.
+    const maxBytes = Math.max(MAX_SPARE_BYTES, searchBytes(values.length));
+    const maxBits = Math.min(MAX_OFFSET, 8 * maxBytes, BITMAP_BITS_PER_VALUE.value * values.length);
     this.isShort = greatest - least < maxBits;
   }
 }

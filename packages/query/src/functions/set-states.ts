@@ -60,7 +60,7 @@ export function mergeSets(
     sets.merge(slot, cells, start + HEADER_CELLS, at);
     if (entryCount > 0) {
       const entries = entriesAt(words, 2 * at, entryCount);
-      sets.merge(slot, sets.codes.ofEntries(entries, 0, entryCount), 0, entryCount);
+      sets.mergeEntries(slot, entries);
       at += entryCells(entryCount, entries.bytes.length);
     }
     for (; at < end; at += PART_CELLS) addPart(slot, [cells[at]!, cells[at + 1]!]);

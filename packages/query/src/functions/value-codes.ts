@@ -3,14 +3,15 @@ import type { CodedColumn, I64Vector, SqlType, StrVector, Vector } from '@tdnode
 import { copyBytes, viewOf } from './hashing/byte-words.ts';
 import { Dictionary, LOOK_UP_ROWS } from './hashing/dictionary.ts';
 import { grown } from './aggregator.ts';
-import { fitsDouble, wideValue } from './cells.ts';
+import { fixedWidthStrings } from './fixed-width-strings.ts';
 import { NO_DOUBLES, newDoubles } from './short-arrays.ts';
 
 /** The code of an integer beyond ±2⁵³ is its number in the dictionary plus this, so it is no integer. */
 const WIDE_FRACTION = 0.5;
 const WIDE_BYTES = 8;
-/** An integer whose high word is smaller than this, in magnitude, fits a double. */
-const NARROW_HIGH_WORD = 2 ** 21;
+/** The high word of 2⁵³, and that of the NULL of signed integers. */
+const LIMIT_HIGH_WORD = 2 ** 21;
+const NULL_HIGH_WORD = -(2 ** 31);
 /** A string up to this length takes little more memory than its code. */
 const SHORT_BYTES = 32;
 
@@ -144,28 +145,25 @@ export class ValueCodes {
     }
   }
 
-  #encodeIntegers(
-    { data, unsigned }: I64Vector,
-    from: number,
-    to: number,
-    into: Float64Array,
-  ): void {
+  #encodeIntegers(input: I64Vector, from: number, to: number, into: Float64Array): void {
+    const { data, unsigned } = input;
     const words = new Int32Array(data.buffer, data.byteOffset, 2 * to);
-    const bytes = new Uint8Array(data.buffer, data.byteOffset, WIDE_BYTES * to);
+    const entries = fixedWidthStrings(data, WIDE_BYTES, to);
+    let count = 0;
     for (let row = from; row < to; row++) {
-      const high = unsigned ? words[2 * row + 1]! >>> 0 : words[2 * row + 1]!;
-      into[row] =
-        Math.abs(high) < NARROW_HIGH_WORD
-          ? high * 2 ** 32 + (words[2 * row]! >>> 0)
-          : this.#codeOfLarge(wideValue(data[row]!, unsigned), bytes, row * WIDE_BYTES);
+      const low = words[2 * row]!;
+      const high = words[2 * row + 1]!;
+      const upper = unsigned ? high >>> 0 : high;
+      const isNull = unsigned ? (low & high) === -1 : low === 0 && high === NULL_HIGH_WORD;
+      const isBelowLimit = upper < LIMIT_HIGH_WORD || (upper === LIMIT_HIGH_WORD && low === 0);
+      if (isNull) into[row] = NaN;
+      else if (isBelowLimit && upper >= -LIMIT_HIGH_WORD) into[row] = upper * 2 ** 32 + (low >>> 0);
+      else listedRows[count++] = row;
+      if (count < LOOK_UP_ROWS) continue;
+      this.#lookUpListed(entries, count, into);
+      count = 0;
     }
-  }
-
-  /** The code of NULL, or of an integer whose bytes begin at `at`. */
-  #codeOfLarge(value: number | bigint, bytes: Uint8Array, at: number): number {
-    if (typeof value === 'number' || fitsDouble(value)) return Number(value);
-    this.#dictionary ??= new Dictionary();
-    return this.#dictionary.number(bytes, at, at + WIDE_BYTES, true) + WIDE_FRACTION;
+    this.#lookUpListed(entries, count, into);
   }
 
   #integersOf(entries: StrVector, codes: Float64Array): I64Vector {

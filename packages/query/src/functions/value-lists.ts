@@ -1,4 +1,4 @@
-import type { StrVector } from '@tdnode/common';
+import { freeBuffers, type StrVector } from '@tdnode/common';
 import { grownLength, type RowSlots } from './aggregator.ts';
 import { NO_DOUBLES, NO_INTS, newDoubles, newInts } from './short-arrays.ts';
 
@@ -85,14 +85,14 @@ export class ValueLists {
 
   /** Empties a slot and frees its storage. */
   clear(slot: number): void {
-    this.#vacate(slot);
+    this.#vacate(this.#headers[slot * FIELDS + ARRAY]!, this.baseOf(slot), this.#capacityOf(slot));
     this.#headers.fill(0, slot * FIELDS, (slot + 1) * FIELDS);
   }
 
   /** Gives back the capacity that a long list does not use. */
   trim(slot: number): void {
     const capacity = capacityFor(Math.max(MAX_SHORT_CAPACITY, 2 * this.length(slot)));
-    if (capacity < this.#headers[slot * FIELDS + CAPACITY]!) this.#move(slot, capacity);
+    if (capacity < this.#capacityOf(slot)) this.#move(slot, capacity);
   }
 
   /** Appends the numbers of `data[from, to)`, skipping NaN. `isDense` promises that there is no NaN. */
@@ -164,9 +164,8 @@ export class ValueLists {
 
   /** Makes room for at least one of `count` values. Returns how many fit. */
   #makeRoom(slot: number, count: number): number {
-    const at = slot * FIELDS;
     const length = this.length(slot);
-    const capacity = this.#headers[at + CAPACITY]!;
+    const capacity = this.#capacityOf(slot);
     if (length + count <= capacity) return count;
     const minLength = this.#shortener?.minLength ?? Infinity;
     if (capacity < minLength) this.#reserve(slot, Math.min(length + count, minLength));
@@ -175,20 +174,31 @@ export class ValueLists {
       // Half of the list is left free, so that the work of shortening is spread over as many values.
       this.#reserve(slot, Math.max(1, 2 * this.length(slot)));
     }
-    return Math.min(count, this.#headers[at + CAPACITY]! - this.length(slot));
+    return Math.min(count, this.#capacityOf(slot) - this.length(slot));
   }
 
   #reserve(slot: number, length: number): void {
-    if (length > this.#headers[slot * FIELDS + CAPACITY]!) this.#move(slot, capacityFor(length));
+    if (length > this.#capacityOf(slot)) this.#move(slot, capacityFor(length));
   }
 
   /** Moves a list to a place of another capacity. */
   #move(slot: number, capacity: number): void {
-    const oldArray = this.arrayOf(slot);
-    const oldBase = this.baseOf(slot);
-    this.#vacate(slot);
+    const array = this.#headers[slot * FIELDS + ARRAY]!;
+    const base = this.baseOf(slot);
+    const oldCapacity = this.#capacityOf(slot);
     this.#place(slot, capacity);
-    copyNumbers(oldArray, oldBase, this.arrayOf(slot), this.baseOf(slot), this.length(slot));
+    copyNumbers(
+      this.#arrays[array]!,
+      base,
+      this.arrayOf(slot),
+      this.baseOf(slot),
+      this.length(slot),
+    );
+    this.#vacate(array, base, oldCapacity);
+  }
+
+  #capacityOf(slot: number): number {
+    return this.#headers[slot * FIELDS + CAPACITY]!;
   }
 
   #place(slot: number, capacity: number): void {
@@ -210,14 +220,12 @@ export class ValueLists {
     }
   }
 
-  #vacate(slot: number): void {
-    const capacity = this.#headers[slot * FIELDS + CAPACITY]!;
-    const array = this.#headers[slot * FIELDS + ARRAY]!;
+  #vacate(array: number, base: number, capacity: number): void {
     if (capacity > MAX_SHORT_CAPACITY) {
       this.heldBytes -= capacity * 8;
+      freeBuffers([this.#arrays[array]!]);
       this.#arrays[array] = NO_DOUBLES;
-    } else if (capacity > 0)
-      (this.#freePlaces[logarithmOf(capacity)] ??= []).push(array, this.baseOf(slot));
+    } else if (capacity > 0) (this.#freePlaces[logarithmOf(capacity)] ??= []).push(array, base);
   }
 
   #addBlock(capacity: number): void {

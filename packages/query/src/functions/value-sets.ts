@@ -1,4 +1,4 @@
-import type { SqlType } from '@tdnode/common';
+import type { SqlType, StrVector } from '@tdnode/common';
 import {
   DEDUPLICATED_PER_STEP,
   MAX_PAIRED_VALUES,
@@ -17,6 +17,12 @@ const OVERDUE_GROWTH = 4;
 /** Repeats of long strings up to this size are not worth a search of all lists. */
 const SPARE_LONG_BYTES = 64 * 1024;
 
+/** A copy of the entries of a large state, which wait to be numbered. */
+interface Pending {
+  readonly slot: number;
+  readonly entries: StrVector;
+}
+
 /**
  * A set of values per slot, as a list of their codes. New codes are only appended, and the repeats
  * are removed when the list is full. Unlike a hash table for each slot, that needs little memory
@@ -31,6 +37,8 @@ export class ValueSets {
   #uniqueLengths = NO_INTS;
   /** The slots whose lists wait for `catchUp`. */
   readonly #due = new Set<number>();
+  readonly #pending: Pending[] = [];
+  #pendingBytes = 0;
   /** The greatest length that a merge has given a list. */
   #longest = 0;
   /**
@@ -50,13 +58,17 @@ export class ValueSets {
 
   get heldBytes(): number {
     const listBytes = this.lists.heldBytes + searchBytes(this.#longest);
-    return listBytes + this.codes.byteSize + this.#longBytes;
+    return listBytes + this.codes.byteSize + this.#longBytes + this.#pendingBytes;
   }
 
   grow(slots: number): void {
     this.#slots = Math.max(this.#slots, slots);
     this.lists.grow(slots);
     this.#uniqueLengths = grownInts(this.#uniqueLengths, slots);
+  }
+
+  hasValues(slot: number): boolean {
+    return this.lists.length(slot) > 0 || this.#pending.some((pending) => pending.slot === slot);
   }
 
   /** Adds `codes[from, to)`, skipping NaN. `isDense` promises that there is no NaN. */
@@ -81,8 +93,33 @@ export class ValueSets {
     this.#chargeLongStrings(codes, from, to);
   }
 
-  /** Removes the repeats that `merge` has left. Yields between pieces of work. */
+  /** Like `merge`, for all entries of another dictionary. It leaves many of them to `catchUp`. */
+  mergeEntries(slot: number, entries: StrVector): void {
+    const count = entries.offsets.length - 1;
+    if (count <= DEDUPLICATED_PER_STEP.value) {
+      this.merge(slot, this.codes.ofEntries(entries, 0, count), 0, count);
+      return;
+    }
+    const copy = { ...entries, offsets: entries.offsets.slice(), bytes: entries.bytes.slice() };
+    this.#pending.push({ slot, entries: copy });
+    this.#pendingBytes += copy.offsets.byteLength + copy.bytes.length;
+  }
+
+  /** Does the work that merging has left. Yields between pieces of it. */
   *catchUp(): Generator<undefined> {
+    const step = DEDUPLICATED_PER_STEP.value;
+    for (const { slot, entries } of this.#pending.splice(0))
+      for (let from = 0; from + 1 < entries.offsets.length; from += step) {
+        const offsets = entries.offsets.subarray(from, from + step + 1);
+        this.mergeEntries(slot, { ...entries, offsets });
+        yield* this.#searchDue();
+        yield undefined;
+      }
+    this.#pendingBytes = 0;
+    yield* this.#searchDue();
+  }
+
+  *#searchDue(): Generator<undefined> {
     for (const slot of this.#due) {
       this.#setUnique(slot, yield* removeRepeats(this.lists.values(slot)));
       yield undefined;
@@ -91,6 +128,7 @@ export class ValueSets {
 
   /** Removes all repeats. Yields between pieces of work. */
   *settle(): Generator<undefined> {
+    if (this.#pending.length > 0) yield* this.catchUp();
     const step = DEDUPLICATED_PER_STEP.value;
     for (let slot = 0, work = 0; slot < this.#slots; slot++) {
       const length = this.lists.length(slot);

@@ -4,8 +4,10 @@
  */
 import { isNullString, SqlType, type Vector } from '@tdnode/common';
 import { isNull, wideValue } from '../functions/cells.ts';
+import { fixedWidthStrings } from '../functions/fixed-width-strings.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import { FORM_AT, VALUE_AT, ValueForm } from '../functions/row-value.ts';
+import { newDoubles } from '../functions/short-arrays.ts';
 import { LENGTH_BYTES } from '../functions/string-agg.ts';
 import { asText, textType } from './cast.ts';
 import type { Argument, ScalarFunction, ValueType } from './scalar-function.ts';
@@ -27,16 +29,24 @@ const numberPair: ScalarFunction = {
     args.every(isNumber) ? { type: SqlType.VARBINARY, bytes: PAIR_BYTES } : undefined,
   evaluate(args, { from, to }) {
     const [x, y] = args.map(({ vector }) => asNumbers(vector, from, to));
-    const offsets = new Uint32Array(to + 1);
-    const view = new DataView(new ArrayBuffer((to - from) * PAIR_BYTES));
-    for (let row = from, at = 0; row < to; offsets[++row] = at += PAIR_BYTES) {
-      view.setFloat64(at, x![row]!, true);
-      view.setFloat64(at + 8, y![row]!, true);
-    }
-    const bytes = new Uint8Array(view.buffer);
-    return { kind: 'str', offsets, bytes, nulls: undefined, nullCount: 0 };
+    const pairs = newDoubles(2 * to);
+    interleave(x!, y!, from, to, pairs);
+    return fixedWidthStrings(pairs, PAIR_BYTES, to);
   },
 };
+
+function interleave(
+  x: Float64Array,
+  y: Float64Array,
+  from: number,
+  to: number,
+  pairs: Float64Array,
+): void {
+  for (let row = from; row < to; row++) {
+    pairs[2 * row] = x[row]!;
+    pairs[2 * row + 1] = y[row]!;
+  }
+}
 
 const scratch = Buffer.alloc(8);
 

@@ -188,8 +188,8 @@ export const STATE_BYTES_AT_ONCE = new Threshold(4 * MIB, 0, Infinity);
 export const BUDGET_PER_MERGED_ROW = new Threshold(2048, 1, 1024 * MIB);
 /** A smaller set of distinct values is not worth a write of its own. It spills with its slot. */
 export const MIN_SPILLED_VALUES = new Threshold(32, 1, Infinity);
-/** From this many values on, a percentile first narrows them by a sample. */
-export const MIN_SAMPLED_VALUES = new Threshold(32_768, 2048, Infinity);
+/** From this many candidates on, a percentile chooses its pivot from a sample. */
+export const MIN_SAMPLED_VALUES = new Threshold(256, 1, Infinity);
 /** From this many values of a slot on, a percentile tries to count them instead of listing them. */
 export const MIN_COUNTED_VALUES = new Threshold(1024, 1, Infinity);
 /** It may then use this many counters for each value that the slot has had. */
@@ -199,9 +199,11 @@ export const MIN_DEDUPLICATED_VALUES = new Threshold(256, 1, Infinity);
 /** Up to this many values are searched for repeats by comparing all pairs. */
 export const MAX_PAIRED_VALUES = new Threshold(16, 0, 1024);
 /** Repeated integers are found with a bitmap if it needs at most this many bits per value. */
-export const BITMAP_BITS_PER_VALUE = new Threshold(128, 0, 65_536);
-/** The values that are searched for repeats between two pauses. */
-export const DEDUPLICATED_PER_STEP = new Threshold(65_536, 1, Infinity);
+export const BITMAP_BITS_PER_VALUE = new Threshold(512, 0, 65_536);
+/** The distinct values that are merged, or searched for repeats, between two pauses. */
+export const DEDUPLICATED_PER_STEP = new Threshold(32_768, 1, Infinity);
+/** `MAX_HELD_BYTES` for typed sets. They are quick to send, and the larger they are, the fewer repeats are sent. */
+export const MAX_HELD_SET_BYTES = new Threshold(16 * MIB, 1, Infinity);
 
 // Other operators
 
