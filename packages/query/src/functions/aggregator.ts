@@ -130,6 +130,8 @@ export interface Aggregator {
   heldBytes?(): number;
   /** The `heldBytes` at which a fragment sends its states, if that is not `MAX_HELD_BYTES`. */
   maxHeldBytes?(): number;
+  /** Frees those values at once. Neither the aggregator nor its `partial` may be used afterwards. */
+  free?(): void;
 }
 
 /** The state of a series function for one table. */

@@ -212,6 +212,7 @@ export class AggregateRun implements SlotStates {
   /** Follows the last use of the states, whose memory may then be reused. */
   close(): void {
     this.#arena.release();
+    for (const aggregator of this.aggregators) aggregator.free?.();
   }
 
   companion(index: number, origin: number, time: number): TagValue {
@@ -381,7 +382,9 @@ export class AggregateRun implements SlotStates {
     const blockSlots = this.#blockSlots;
     if (blockSlots === undefined) return this.#addRunsOfGroups(keys, tableGroup, origin);
     this.#groupedRows += range.to - range.from;
-    const rows = this.#arena.record(() => blockSlots.find(keys, range, tableGroup, this.#stretches));
+    const rows = this.#arena.record(() =>
+      blockSlots.find(keys, range, tableGroup, this.#stretches),
+    );
     if (this.groups.slots > this.#grownSlots) this.#grow(this.groups.slots);
     if (rows === undefined) this.#feeder.addStretches(this.#stretches, origin);
     else this.#feeder.addRows(rows, origin);

@@ -126,6 +126,7 @@ export class AggregateMerger implements SlotStates {
   /** Lets the arrays be reused. The results are copies, but partial states must no longer be needed. */
   recycle(): void {
     this.#arena.release();
+    for (const aggregator of this.aggregators) aggregator.free?.();
   }
 
   boundsOf(slot: number): readonly [start: number, end: number] {

@@ -1,5 +1,5 @@
 import { isNullString, type StrVector } from '@tdnode/common';
-import { newBytes } from '../functions/short-arrays.ts';
+import { newBytes } from '../short-arrays.ts';
 import { copyBytes, hashBytes, haveSameBytes, viewOf } from './byte-words.ts';
 import { firstBucket, nextBucket, withEntry } from './hash-buckets.ts';
 

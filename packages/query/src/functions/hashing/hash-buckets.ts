@@ -3,7 +3,7 @@
  * the entry's hash, and its number + 1, or 0 if the bucket is free. The length is a power of two,
  * and at most half of the buckets are used.
  */
-import { newInts } from '../functions/short-arrays.ts';
+import { newInts } from '../short-arrays.ts';
 
 export function firstBucket(table: Int32Array, hash: number): number {
   return (hash << 1) & (table.length - 1);
