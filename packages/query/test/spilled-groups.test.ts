@@ -104,6 +104,8 @@ test.each([
   'select k % 700, count(distinct s), count(distinct k * 100 + v) from m group by k % 700',
   'select tbname, _wstart, count(distinct s), count(distinct k) from m partition by tbname interval(30d)',
   'select count(distinct s), sum(distinct k) filter (where v > 3) from (select * from m limit 90000)',
+  "select z, count(distinct concat(s, repeat('-', 90))), count(distinct nullif(u, 10000000000000100000)) from m group by z",
+  'select z, median(v), percentile(v / 4, 99), median(k), mode(v), hyperloglog(s) from long group by z',
   // One large set, and too many groups.
   'select sign(z) * k, count(distinct s), count(distinct ts) from m group by sign(z) * k',
 ])('%s', (sql) => compare(sql, 0));

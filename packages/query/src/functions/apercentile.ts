@@ -63,6 +63,10 @@ class ApproximatePercentile implements Aggregator {
   heldBytes(): number {
     return this.#sketches.heldBytes;
   }
+
+  free(): void {
+    this.#sketches.free();
+  }
 }
 
 export const apercentile: FunctionDefinition = {

@@ -128,6 +128,10 @@ export class Distinct implements Aggregator {
     return this.#sets.heldBytes + jsonBytes + this.#placeBytes;
   }
 
+  free(): void {
+    this.#sets.lists.free();
+  }
+
   maxHeldBytes(): number {
     return this.#hasTypedState ? MAX_HELD_SET_BYTES.value : MAX_HELD_BYTES.value;
   }
@@ -181,6 +185,7 @@ export class Distinct implements Aggregator {
     const to = this.#slots;
     const states = encodeSets(this.#sets, to, NO_PARTS);
     const slots = Int32Array.from({ length: to }, (_, slot) => slot);
+    this.#sets.lists.free();
     this.#sets = new ValueSets(this.type);
     this.#sets.grow(to);
     mergeSets(this.#sets, states, { slots, from: 0, to }, (slot, part) =>

@@ -9,9 +9,8 @@
 import { isNullString, SqlType } from '@tdnode/common';
 import type { CodedColumn, StrVector, Vector } from '@tdnode/common';
 import type { Aggregator, FunctionDefinition, RowRange, RowSlots } from './aggregator.ts';
-import { grownInts } from './aggregator.ts';
 import { fitsDouble, stringVector, wideValue } from './cells.ts';
-import { NO_INTS } from './short-arrays.ts';
+import { NO_INTS, scratchInts } from './short-arrays.ts';
 
 const BITS = 14;
 const REGISTERS = 1 << BITS;
@@ -154,7 +153,7 @@ function updateOfString(input: StrVector, row: number): number {
 
 /** Sets the `updates` of the rows `[from, to)`. */
 function hashRows(input: Vector, from: number, to: number): void {
-  const into = (updates = grownInts(updates, to));
+  const into = (updates = scratchInts(updates, to));
   switch (input.kind) {
     case 'f64':
       for (let row = from; row < to; row++) into[row] = updateOfNumber(input.data[row]!);
@@ -188,6 +187,7 @@ class HyperLogLog implements Aggregator {
   }
 
   addCoded({ values, size, codes }: CodedColumn, rows: RowSlots): void {
+    updates = scratchInts(updates, size);
     if (size <= rows.to - rows.from) hashRows(values, 0, size);
     // A filter has left fewer rows than values.
     else

@@ -4,10 +4,9 @@
  */
 import type { CodedColumn, SqlType, Vector } from '@tdnode/common';
 import { ColumnBuilder } from '../column-builder.ts';
-import { grownInts } from './aggregator.ts';
 import type { Aggregator, FunctionDefinition, RowRange, RowSlots } from './aggregator.ts';
 import { stringVector, valueOf } from './cells.ts';
-import { NO_INTS } from './short-arrays.ts';
+import { NO_INTS, scratchInts } from './short-arrays.ts';
 import {
   keyBytes,
   keyOf,
@@ -66,7 +65,7 @@ export class ValueCounts implements Aggregator {
       for (let row = from; row < to; row++) add(slots[row]!, codes[row]!, 1);
       return;
     }
-    const counts = (blockCounts = grownInts(blockCounts, cells)).fill(0, 0, cells);
+    const counts = (blockCounts = scratchInts(blockCounts, cells)).fill(0, 0, cells);
     for (let row = from; row < to; row++) counts[(slots[row]! - first) * size + codes[row]!]!++;
     for (let cell = 0; cell < cells; cell++)
       if (counts[cell]! > 0) add(first + Math.floor(cell / size), cell % size, counts[cell]!);

@@ -104,6 +104,11 @@ export class NumberBags {
     };
   }
 
+  free(): void {
+    this.#lists.free();
+    this.#counted.free();
+  }
+
   /** Moves values from a full list to counters. */
   #count(slot: number): void {
     const lists = this.#lists;

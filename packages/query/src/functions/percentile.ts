@@ -81,6 +81,10 @@ export class Percentile implements Aggregator {
     return this.#bags.heldBytes;
   }
 
+  free(): void {
+    this.#bags.free();
+  }
+
   /** States whose only value is the percentile of their slot. */
   #resultsAsStates(slots: number): StrVector {
     const offsets = new Uint32Array(slots + 1);

@@ -110,6 +110,10 @@ export class QuantileSketches {
       : treeValueAtRank(tree, rank);
   }
 
+  free(): void {
+    this.#values.free();
+  }
+
   #widen(slot: number, least: number, greatest: number): void {
     if (least < this.#least[slot]!) this.#least[slot] = least;
     if (greatest > this.#greatest[slot]!) this.#greatest[slot] = greatest;

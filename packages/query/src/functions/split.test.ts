@@ -130,7 +130,7 @@ const PARAMETERS: Readonly<Record<string, readonly number[]>> = {
 };
 
 /** Integers of 64 bits are compared as they are, not scaled. */
-function callOf(name: string, type: SqlType): FunctionCall {
+function callOf(name: string, type: SqlType, hasTypedState = true): FunctionCall {
   return {
     name,
     input: 0,
@@ -139,6 +139,7 @@ function callOf(name: string, type: SqlType): FunctionCall {
     ticksPerSecond: 1000,
     isWhole: false,
     tracksRow: false,
+    hasTypedState,
   };
 }
 
@@ -164,10 +165,19 @@ function sent(aggregator: Aggregator): {
   return decodeBatch(encodeBatch({ rows, columns: aggregator.partial(1) }));
 }
 
-test.each(cases.flatMap(([name, types]) => types.map((type): [string, SqlType] => [name, type])))(
-  '%s of type %i: merged partial states give the same result',
-  (name, type) => {
-    const call = callOf(name, type);
+/** Distinct aggregates have another form of state in a mixed cluster. */
+const splitCases = cases.flatMap(([name, types]) =>
+  types.flatMap((type) =>
+    (name.endsWith(' distinct') ? [true, false] : [true]).map(
+      (isTyped) => [name, type, isTyped] as const,
+    ),
+  ),
+);
+
+test.each(splitCases)(
+  '%s of type %i, typed state %s: merged partial states give the same result',
+  (name, type, isTyped) => {
+    const call = callOf(name, type, isTyped);
     fc.assert(
       fc.property(
         fc.array(inputOf(name, type), { minLength: 1, maxLength: ROWS_MAX }),

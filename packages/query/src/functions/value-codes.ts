@@ -2,9 +2,8 @@ import { isStringType, isUnsignedType } from '@tdnode/common';
 import type { CodedColumn, I64Vector, SqlType, StrVector, Vector } from '@tdnode/common';
 import { copyBytes, viewOf } from './hashing/byte-words.ts';
 import { Dictionary, LOOK_UP_ROWS } from './hashing/dictionary.ts';
-import { grown } from './aggregator.ts';
 import { fixedWidthStrings } from './fixed-width-strings.ts';
-import { NO_DOUBLES, newDoubles } from './short-arrays.ts';
+import { NO_DOUBLES, newDoubles, scratchDoubles } from './short-arrays.ts';
 
 /** The code of an integer beyond ±2⁵³ is its number in the dictionary plus this, so it is no integer. */
 const WIDE_FRACTION = 0.5;
@@ -65,14 +64,14 @@ export class ValueCodes {
   ofRows(input: Vector, from: number, to: number): Float64Array {
     if (input.kind === 'f64') return input.data;
     if (input.kind === 'str') return this.ofEntries(input, from, to);
-    rowCodes = grown(rowCodes, to, 0);
+    rowCodes = scratchDoubles(rowCodes, to);
     this.#encodeIntegers(input, from, to, rowCodes);
     return rowCodes;
   }
 
   /** Like `ofRows`, for entries of another dictionary. */
   ofEntries(entries: StrVector, from: number, to: number): Float64Array {
-    rowCodes = grown(rowCodes, to, 0);
+    rowCodes = scratchDoubles(rowCodes, to);
     for (let first = from; first < to; first += LOOK_UP_ROWS) {
       const count = Math.min(LOOK_UP_ROWS, to - first);
       for (let i = 0; i < count; i++) listedRows[i] = first + i;
@@ -85,7 +84,7 @@ export class ValueCodes {
   ofCoded(input: CodedColumn, from: number, to: number): Float64Array {
     const translated = this.#translate(input, from, to);
     const { codes } = input;
-    const into = (rowCodes = grown(rowCodes, to, 0));
+    const into = (rowCodes = scratchDoubles(rowCodes, to));
     for (let row = from; row < to; row++) into[row] = translated[codes[row]!]!;
     return into;
   }

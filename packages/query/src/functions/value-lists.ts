@@ -43,6 +43,8 @@ export class ValueLists {
   #blockEnd = 0;
   /** The places that lists have vacated, by the logarithm of their capacity: arrays and bases in turn. */
   readonly #freePlaces: (number[] | undefined)[] = [];
+  /** The last result of `toVector`. */
+  #encoded = NO_DOUBLES;
   heldBytes = 0;
 
   constructor(shortener?: Shortener) {
@@ -134,7 +136,7 @@ export class ValueLists {
     for (const [slot, prefix] of prefixes) if (slot < slots) offsets[slot + 1] = prefix.byteLength;
     for (let slot = 0; slot < slots; slot++)
       offsets[slot + 1]! += offsets[slot]! + 8 * this.length(slot);
-    const numbers = newDoubles(offsets[slots]! / 8);
+    const numbers = (this.#encoded = newDoubles(offsets[slots]! / 8));
     for (const [slot, prefix] of prefixes)
       if (slot < slots) numbers.set(prefix, offsets[slot]! / 8);
     for (let slot = 0; slot < slots; slot++) {
@@ -143,6 +145,11 @@ export class ValueLists {
       copyNumbers(this.arrayOf(slot), this.baseOf(slot), numbers, at, length);
     }
     return { kind: 'str', offsets, bytes: bytesOf(numbers), nulls: undefined, nullCount: 0 };
+  }
+
+  /** Frees the lists, and their last encoding, without waiting for a garbage collection. */
+  free(): void {
+    freeBuffers([...this.#arrays, this.#encoded]);
   }
 
   #write(slot: number, data: Float64Array, from: number, to: number, isDense: boolean): void {

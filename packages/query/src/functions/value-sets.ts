@@ -42,7 +42,7 @@ export class ValueSets {
   /** The greatest length that a merge has given a list. */
   #longest = 0;
   /**
-   * An encoded state repeats a string for each slot that has it. So long strings are also charged
+   * An encoded state repeats a string for each slot that has it. So long strings are charged
    * for each time that they are listed: at most this much, and this much at the last exact count.
    */
   #longBytes = 0;
@@ -58,7 +58,7 @@ export class ValueSets {
 
   get heldBytes(): number {
     const listBytes = this.lists.heldBytes + searchBytes(this.#longest);
-    return listBytes + this.codes.byteSize + this.#longBytes + this.#pendingBytes;
+    return listBytes + Math.max(this.codes.byteSize, this.#longBytes) + this.#pendingBytes;
   }
 
   grow(slots: number): void {

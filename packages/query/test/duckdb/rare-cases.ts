@@ -31,6 +31,20 @@ const sums = Array.from(
 export const RARE_CASES: readonly FixedCase[] = [
   fixed(['text', 'inexact'], 'select tbname, median(d) from sl group by tbname'),
   fixed(['text', 'inexact'], 'select tbname, median(d) from sa group by tbname'),
+  fixed(['inexact', 'inexact', 'inexact'], 'select median(d), median(f), median(d / 7) from sl'),
+  fixed(
+    ['bool', 'inexact', 'inexact'],
+    'select b, percentile(d, 90), covar_pop(d, i) from sl group by b',
+    'select b, quantile_cont(d, 0.9), covar_pop(d, i) from sl group by b',
+  ),
+  fixed(
+    ['int', 'int', 'int', 'float'],
+    'select count(distinct s), count(distinct ts), count(distinct d), sum(distinct d) from sl',
+  ),
+  fixed(
+    ['text', 'int', 'int', 'inexact'],
+    'select u, count(distinct s), count(distinct w), avg(distinct k) from sl where i <> 2 group by u',
+  ),
   fixed(
     ['text', 'time', 'inexact'],
     'select tbname, _wstart, var_samp(d) from sl partition by tbname interval(1m)',
