@@ -7,7 +7,12 @@ import {
   type RowWindow,
   type ScanPart,
 } from '@tdnode/contracts';
-import { grown, grownLength, type Aggregator } from '../../functions/aggregator.ts';
+import {
+  grown,
+  grownLength,
+  type Aggregator,
+  type SlotRanges,
+} from '../../functions/aggregator.ts';
 import { ArrayArena } from '../../functions/array-arena.ts';
 import { NO_DOUBLES, NO_INTS, scratchInts } from '../../functions/short-arrays.ts';
 import { findFunction } from '../../functions/table.ts';
@@ -314,6 +319,23 @@ export class AggregateRun implements SlotStates {
     else this.#addGroup(group, origin);
     lookUps += this.groups.slots - slots;
     return BLOCK_UNITS + rows.count * (this.calls.length + 1) + lookUps * LOOK_UP_UNITS;
+  }
+
+  /**
+   * Adds some of a block's selected rows, for groups by a column. Each of the `ranges` has one table's
+   * rows or, without windows, those of any tables with the same `groupOf`, which it has for a slot.
+   * Returns the work done, in slice units.
+   */
+  addRangesByColumn(block: ScanBlock, rows: SelectedRows, ranges: SlotRanges): number {
+    this.#inputs.open(block, rows);
+    const { range } = this.#inputs;
+    let lookUps = 0;
+    for (let k = 0; k < ranges.count; k++) {
+      range.from = ranges.from[k]!;
+      range.to = ranges.to[k]!;
+      lookUps += this.#addByColumn(ranges.slots[k]!, 0);
+    }
+    return ranges.count * BLOCK_UNITS + rows.count * this.calls.length + lookUps * LOOK_UP_UNITS;
   }
 
   /**
