@@ -2,12 +2,18 @@
 import { MAX_BATCH_ROWS, SqlType } from '@tdnode/common';
 import type { Batch, CodedColumn, StrVector, Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import { MAX_HELD_BYTES, MAX_HELD_SET_BYTES, MIN_SPILLED_VALUES } from '../tuning/thresholds.ts';
+import {
+  DEDUPLICATED_PER_STEP,
+  MAX_HELD_BYTES,
+  MAX_HELD_SET_BYTES,
+  MIN_SPILLED_VALUES,
+} from '../tuning/thresholds.ts';
 import type { Aggregator, FunctionDefinition, RowRange, RowSlots } from './aggregator.ts';
 import { avg } from './avg.ts';
 import { stringVector, valueOf } from './cells.ts';
 import { count } from './count.ts';
 import { jsonOfSet, setOfJson } from './json-set-states.ts';
+import { inChunks } from './ranges.ts';
 import { encodeSets, mergeSets, type SetPart } from './set-states.ts';
 import { NO_DOUBLES, newDoubles } from './short-arrays.ts';
 import { sum } from './sum.ts';
@@ -56,9 +62,12 @@ export class Distinct implements Aggregator {
     this.#sets.grow(slots);
   }
 
-  add(slot: number, input: Vector, { from, to }: RowRange): void {
+  add(slot: number, input: Vector, range: RowRange): void {
     const sets = this.#sets;
-    sets.add(slot, sets.codes.ofRows(input, from, to), from, to, input.nullCount === 0);
+    const isDense = input.nullCount === 0;
+    inChunks(input, range, (chunk, from, to) =>
+      sets.add(slot, sets.codes.ofRows(chunk, from, to), from, to, isDense),
+    );
   }
 
   addRows(input: Vector, rows: RowSlots): boolean {
@@ -100,7 +109,7 @@ export class Distinct implements Aggregator {
 
   mergeRows(partial: readonly Vector[], rows: RowSlots): boolean {
     if (!this.#hasTypedState) return false;
-    mergeSets(this.#sets, partial[0] as StrVector, rows, (slot, part) => this.#addPart(slot, part));
+    this.#mergeSets(partial[0] as StrVector, rows, DEDUPLICATED_PER_STEP.value);
     return true;
   }
 
@@ -188,9 +197,11 @@ export class Distinct implements Aggregator {
     this.#sets.lists.free();
     this.#sets = new ValueSets(this.type);
     this.#sets.grow(to);
-    mergeSets(this.#sets, states, { slots, from: 0, to }, (slot, part) =>
-      this.#addPart(slot, part),
-    );
+    this.#mergeSets(states, { slots, from: 0, to }, Infinity);
+  }
+
+  #mergeSets(states: StrVector, rows: RowSlots, maxEntries: number): void {
+    mergeSets(this.#sets, states, rows, maxEntries, (slot, part) => this.#addPart(slot, part));
   }
 
   #counts(slots: number): Vector {

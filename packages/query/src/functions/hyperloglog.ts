@@ -10,6 +10,7 @@ import { isNullString, SqlType } from '@tdnode/common';
 import type { CodedColumn, StrVector, Vector } from '@tdnode/common';
 import type { Aggregator, FunctionDefinition, RowRange, RowSlots } from './aggregator.ts';
 import { fitsDouble, stringVector, wideValue } from './cells.ts';
+import { inChunks } from './ranges.ts';
 import { NO_INTS, scratchInts } from './short-arrays.ts';
 
 const BITS = 14;
@@ -175,9 +176,11 @@ class HyperLogLog implements Aggregator {
     while (this.#sketches.length < slots) this.#sketches.push(new Sketch());
   }
 
-  add(slot: number, input: Vector, { from, to }: RowRange): void {
-    hashRows(input, from, to);
-    this.#update(slot, from, to, undefined);
+  add(slot: number, input: Vector, range: RowRange): void {
+    inChunks(input, range, (chunk, from, to) => {
+      hashRows(chunk, from, to);
+      this.#update(slot, from, to, undefined);
+    });
   }
 
   addRows(input: Vector, rows: RowSlots): boolean {

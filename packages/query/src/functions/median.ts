@@ -10,7 +10,7 @@ export const median: FunctionDefinition = {
   doc: {
     usage: 'median(column)',
     description:
-      'The middle value, or the mean of the two middle values, as DOUBLE. Holds 8 bytes per value in memory.',
+      'The middle value, or the mean of the two middle values, as DOUBLE. Holds 8 bytes per value in memory, or only counts if the values have few decimals and a short range.',
     statistics: 'none',
     example: 'select median(a) from st',
   },

@@ -55,9 +55,11 @@ export class ValueCounts implements Aggregator {
       last = Math.max(last, slots[row]!);
     }
     const cells = (last - first + 1) * size;
-    const keys: (Key | null | undefined)[] = new Array<undefined>(size);
+    // Each key is made once, and only if some row has it.
+    const keys: (Key | null | undefined)[] = [];
+    keys.length = size;
     const add = (slot: number, code: number, times: number): void => {
-      const key = keys[code] === undefined ? (keys[code] = keyAt(values, code)) : keys[code];
+      const key = (keys[code] ??= keyAt(values, code));
       if (key !== null) this.#count(slot, key, times);
     };
     // Few rows would share a cell.

@@ -126,7 +126,7 @@ export const percentile: FunctionDefinition = {
   doc: {
     usage: 'percentile(column, p)',
     description:
-      'Exact p-th percentile, 0 ≤ p ≤ 100, interpolated between neighbouring values. Holds 8 bytes per value in memory.',
+      'Exact p-th percentile, 0 ≤ p ≤ 100, interpolated between neighbouring values. Holds 8 bytes per value in memory, or only counts if the values have few decimals and a short range.',
     statistics: 'none',
     example: 'select percentile(a, 50), percentile(a, 75) from t1',
   },
@@ -144,7 +144,7 @@ export const percentileNearest: FunctionDefinition = {
   doc: {
     usage: 'percentile_nearest(column, p)',
     description:
-      'Of n values in ascending order, the one at position n × p / 100, rounded, as DOUBLE; NULL if that is 0. Holds 8 bytes per value in memory.',
+      'Of n values in ascending order, the one at position n × p / 100, rounded, as DOUBLE; NULL if that is 0. Holds 8 bytes per value in memory, or only counts if the values have few decimals and a short range.',
     statistics: 'none',
     example: 'select percentile_nearest(a, 50), percentile_nearest(a, 10) from t1',
   },

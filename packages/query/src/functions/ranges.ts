@@ -1,8 +1,37 @@
 /** Hot loops over rows `[from, to)` of one vector, shared by several functions. */
-import { isNullString } from '@tdnode/common';
+import { isNullString, MAX_BATCH_ROWS } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import { maxNumber, minNumber } from '@tdnode/kernels';
 import { wideValue } from './cells.ts';
+
+/**
+ * Visits the rows as ranges of views that are no longer than a batch. A window function's input is a
+ * whole partition, which is too long for arrays that are indexed by row and kept for the next call.
+ */
+export function inChunks(
+  vector: Vector,
+  { from, to }: { readonly from: number; readonly to: number },
+  visit: (chunk: Vector, from: number, to: number) => void,
+): void {
+  if (to <= MAX_BATCH_ROWS) return visit(vector, from, to);
+  // A view begins with a whole byte of NULL flags.
+  for (let start = from - (from % 8); start < to; start += MAX_BATCH_ROWS)
+    visit(rowsFrom(vector, start), Math.max(0, from - start), Math.min(MAX_BATCH_ROWS, to - start));
+}
+
+function rowsFrom(vector: Vector, start: number): Vector {
+  const nullCount = vector.nullCount === 0 ? 0 : -1;
+  switch (vector.kind) {
+    case 'f64':
+      return { ...vector, data: vector.data.subarray(start), nullCount };
+    case 'i64':
+      return { ...vector, data: vector.data.subarray(start), nullCount };
+    case 'str': {
+      const nulls = vector.nulls?.subarray(start / 8);
+      return { ...vector, offsets: vector.offsets.subarray(start), nulls, nullCount };
+    }
+  }
+}
 
 /** Counts the rows that are not NULL. */
 export function countValues(vector: Vector, from: number, to: number): number {

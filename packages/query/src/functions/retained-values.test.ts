@@ -256,3 +256,23 @@ test.each([DOUBLE, BINARY])('a large set of type %i is merged in steps', (type) 
   expect([...merged.catchUp()].length).toBeGreaterThan(2 * steps);
   expect(vectorValue(merged.result(1), 0)).toBe(size);
 });
+
+test.each(OTHERS)('a range within a long vector of %s', (_, type, valueAt) => {
+  const random = seededRandom(type);
+  const values = Array.from({ length: ROWS }, (__, row) =>
+    row % 7 === 0 ? null : valueAt(row, () => random.next()),
+  );
+  const input = makeVector(type, values);
+  for (const name of ['count distinct', 'hyperloglog'])
+    for (const [from, to] of [
+      [5003, 5010],
+      [13, ROWS - 1],
+    ] as const) {
+      const aggregator = create(callOf(name, type), 1);
+      aggregator.add(0, input, { ts: NO_DOUBLES, from, to }, 0);
+      const keys = values
+        .slice(from, to)
+        .flatMap((value) => (value === null ? [] : [keyOf(value)]));
+      expect(vectorValue(aggregator.result(1), 0)).toBe(ORACLES[name]!(keys, type));
+    }
+});

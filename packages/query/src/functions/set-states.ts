@@ -40,16 +40,21 @@ export function encodeSets(sets: ValueSets, slots: number, parts: PartsBySlot): 
   return { kind: 'str', offsets, bytes: bytesOf(cells), nulls: undefined, nullCount: 0 };
 }
 
-/** Merges each state into the set of its slot, and reports its spilled parts. */
+/**
+ * Merges each state into the set of its slot, and reports its spilled parts. Entries beyond
+ * `maxEntries` are left to `catchUp`.
+ */
 export function mergeSets(
   sets: ValueSets,
   states: StrVector,
   { slots, from, to }: RowSlots,
+  maxEntries: number,
   addPart: (slot: number, part: SetPart) => void,
 ): void {
   const first = states.offsets[from]!;
   const cells = numbersOf(states.bytes, first, states.offsets[to]);
   const words = wordsOf(cells);
+  let entriesLeft = maxEntries;
   for (let row = from; row < to; row++) {
     const slot = slots[row]!;
     const start = (states.offsets[row]! - first) / CELL_BYTES;
@@ -60,7 +65,9 @@ export function mergeSets(
     sets.merge(slot, cells, start + HEADER_CELLS, at);
     if (entryCount > 0) {
       const entries = entriesAt(words, 2 * at, entryCount);
-      sets.mergeEntries(slot, entries);
+      entriesLeft -= entryCount;
+      if (entriesLeft >= 0) sets.mergeEntries(slot, entries);
+      else sets.deferEntries(slot, entries);
       at += entryCells(entryCount, entries.bytes.length);
     }
     for (; at < end; at += PART_CELLS) addPart(slot, [cells[at]!, cells[at + 1]!]);

@@ -17,7 +17,7 @@ const OVERDUE_GROWTH = 4;
 /** Repeats of long strings up to this size are not worth a search of all lists. */
 const SPARE_LONG_BYTES = 64 * 1024;
 
-/** A copy of the entries of a large state, which wait to be numbered. */
+/** A copy of the entries of a state, which wait to be numbered. */
 interface Pending {
   readonly slot: number;
   readonly entries: StrVector;
@@ -93,13 +93,14 @@ export class ValueSets {
     this.#chargeLongStrings(codes, from, to);
   }
 
-  /** Like `merge`, for all entries of another dictionary. It leaves many of them to `catchUp`. */
+  /** Like `merge`, for all entries of another dictionary. */
   mergeEntries(slot: number, entries: StrVector): void {
     const count = entries.offsets.length - 1;
-    if (count <= DEDUPLICATED_PER_STEP.value) {
-      this.merge(slot, this.codes.ofEntries(entries, 0, count), 0, count);
-      return;
-    }
+    this.merge(slot, this.codes.ofEntries(entries, 0, count), 0, count);
+  }
+
+  /** Leaves `mergeEntries` to `catchUp`. */
+  deferEntries(slot: number, entries: StrVector): void {
     const copy = { ...entries, offsets: entries.offsets.slice(), bytes: entries.bytes.slice() };
     this.#pending.push({ slot, entries: copy });
     this.#pendingBytes += copy.offsets.byteLength + copy.bytes.length;
