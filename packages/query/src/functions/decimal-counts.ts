@@ -1,12 +1,10 @@
-import { COUNTERS_PER_VALUE } from '../tuning/thresholds.ts';
+import { COUNTERS_PER_VALUE, MAX_COUNTERS } from '../tuning/thresholds.ts';
 
 /** The values from which the decimals and the range of a list are guessed. */
 const SAMPLE = 64;
 const MAX_SCALE = 1e6;
 /** The range is widened at each end by this share, since a sample misses the extremes. */
 const MARGIN = 1 / 4;
-/** More counters would not stay in the processor's cache. */
-const MAX_COUNTERS = 1 << 19;
 const MAX_COUNT = 2 ** 32 - 1;
 
 /** The numbers `step / scale`, for `length` integers `step` from `first` on. */
@@ -120,7 +118,10 @@ export function countersFor(
     length: steps + 2 * margin,
   };
   const total = known?.total ?? 0;
-  const maxLength = Math.min(MAX_COUNTERS, COUNTERS_PER_VALUE.value * (total + values.length));
+  const maxLength = Math.min(
+    MAX_COUNTERS.value,
+    COUNTERS_PER_VALUE.value * (total + values.length),
+  );
   const isExact = Number.isSafeInteger(Math.abs(grid.first) + grid.length);
   return isExact && grid.length <= maxLength ? new DecimalCounts(grid, total) : undefined;
 }

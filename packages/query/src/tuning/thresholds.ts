@@ -194,6 +194,8 @@ export const MIN_SAMPLED_VALUES = new Threshold(256, 1, Infinity);
 export const MIN_COUNTED_VALUES = new Threshold(1024, 1, Infinity);
 /** It may then use this many counters for each value that the slot has had. */
 export const COUNTERS_PER_VALUE = new Threshold(4, 0, 4096);
+/** More counters for one slot would not stay in the processor's cache. */
+export const MAX_COUNTERS = new Threshold(524_288, 0, MIB);
 /** A shorter list of distinct values grows without being searched for repeats. */
 export const MIN_DEDUPLICATED_VALUES = new Threshold(256, 1, Infinity);
 /** Up to this many values are searched for repeats by comparing all pairs. */
