@@ -281,6 +281,8 @@ export const Level = {
   namedArguments: 40,
   /** Distinct values are sent in binary, and the repeated values of a percentile with their counts. */
   typedStates: 40,
+  /** For `explain analyze`, a part reports the rows, times and spills of its operators. */
+  measuredParts: 40,
 } as const;
 
 /** The highest level that this build supports. */

@@ -27,7 +27,6 @@ import {
 } from '@tdnode/contracts';
 import {
   thresholds,
-  hasOneTablePerGroup,
   mixedSeriesWarning,
   type PlanCache,
   type PlanEnvironment,
@@ -49,8 +48,9 @@ import {
 import { runMerge } from '../merge/run-merge.ts';
 import { placedVnodes, type PlacedVnodes } from '../catalog/placed-vnodes.ts';
 import { readForPlanner } from './planner-rows.ts';
+import { PlanningTime } from './planning-time.ts';
 import { QueryFragments } from './query-fragments.ts';
-import { hasRollups, planRollups, historyWarning } from './select-rollups.ts';
+import { explainedRollups, hasRollups, planRollups, historyWarning } from './select-rollups.ts';
 import { peekMetadata, readMetadata, type SelectMetadata } from './select-metadata.ts';
 import type { RightsCheck, SqlResult } from '../sql-service.ts';
 import { isSystemDatabase, readListing } from '../system/system-databases.ts';
@@ -66,7 +66,8 @@ import {
   type Batches,
   type StartPlan,
 } from './select-parts.ts';
-import { resultOf, mayHaveParts, settleParts, type PartsContext } from './settle-parts.ts';
+import { SingleSeries } from './single-series.ts';
+import { mayHaveParts, settleParts, type PartsContext } from './settle-parts.ts';
 
 /** The dependencies and settings of a SELECT. */
 export interface SelectEnvironment extends MetadataSource {
@@ -103,6 +104,8 @@ export interface SelectEnvironment extends MetadataSource {
   readonly plans?: PlanCache;
   /** Without it, every plan that can have parts runs with them. */
   readonly partHints?: PartHints;
+  /** Without it, selects share no answers about their series. */
+  readonly singleSeries?: SingleSeries;
 }
 
 /** A query's result. A small one is an array, and others are streamed as the caller reads them. */
@@ -171,6 +174,8 @@ interface SelectRun extends ResolvedSelect {
   warning?: string | undefined;
   /** The same for calls that have merged several tables into one series. */
   seriesWarning?: string | undefined;
+  /** Set for `explain`. */
+  readonly planning?: PlanningTime;
 }
 
 function startQuery(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
@@ -196,10 +201,11 @@ async function startWithChecks(
 async function runChecks(checks: readonly SeriesCheck[], run: SelectRun): Promise<void> {
   const read: RunForPlanner = async (one) =>
     readForPlanner(await startAsGiven(one, run), one, run.account);
+  const { clock, singleSeries = new SingleSeries(clock) } = run.environment;
   for (const check of checks) {
     if (run.seriesWarning !== undefined) return;
     const plan = await withChosenVgroups(check.plan, run, { isShown: false });
-    if (await resultOf(hasOneTablePerGroup({ ...check, plan }), read)) continue;
+    if (await singleSeries.isProven(plan, read)) continue;
     const warning = await mixedSeriesWarning(check, await startAsGiven(plan, run));
     run.seriesWarning ??= warning;
   }
@@ -245,9 +251,14 @@ async function startPlan(plan: QueryPlan, run: SelectRun): Promise<SelectResult>
 
 function partsContextOf(select: SelectRun, hints: PartHints | undefined): PartsContext {
   const { planEnvironment, environment, account } = select;
-  const run: RunForPlanner = async (plan) =>
-    readForPlanner(await startAsGiven(plan, select), plan, account);
+  const run = timedIn(select.planning, async (plan) =>
+    readForPlanner(await startAsGiven(plan, select), plan, account),
+  );
   return { environment: planEnvironment, run, hints, nowMs: environment.clock.monotonic() };
+}
+
+function timedIn(planning: PlanningTime | undefined, run: RunForPlanner): RunForPlanner {
+  return planning === undefined ? run : (plan) => planning.timed(() => run(plan));
 }
 
 async function startAsGiven(
@@ -304,21 +315,22 @@ export async function executeExplain(
   environment: SelectEnvironment,
   account: Account,
 ): Promise<SelectResult> {
+  const planning = new PlanningTime(environment.clock);
   const { statement, planEnvironment } = await resolveSelect(select, session, environment, account);
   // Its counters would tell of the rows that the view leaves out.
   if (analyze && tablesOf(statement).some(({ readers }) => readers !== undefined))
     throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
       detail: "explain analyze needs the right to read a view's tables, not only the view",
     });
-  const run = { statement, session, planEnvironment, environment, account };
+  const run = { statement, session, planEnvironment, environment, account, planning };
   const raw = await withChosenVgroups(await makePlan(run), run, { isShown: true });
-  const whole = planRollups(raw, statement, planEnvironment, environment.usableRollups).plan;
+  const whole = explainedRollups(raw, statement, planEnvironment, environment.usableRollups);
   const parts = mayHaveParts(whole, planEnvironment)
     ? await settleParts(whole, partsContextOf(run, undefined))
     : undefined;
   const plan = parts?.plan ?? whole;
   const batches = analyze
-    ? explainAnalyze(plan, { ...environment, vnodes: planEnvironment.vnodes }, account)
+    ? explainAnalyze(plan, planning, { ...environment, vnodes: planEnvironment.vnodes }, account)
     : explain(plan);
   const { checkRights } = planEnvironment;
   return {
@@ -356,11 +368,11 @@ async function makePlan(selectRun: SelectRun): Promise<QueryPlan> {
   const { plans, merges } = environment;
   const maxUnits = merges && thresholds.MAX_LOCAL_PLANNING_UNITS.value;
   const required: PlanRequest['required'] = [];
-  const run: RunForPlanner = async (part) => {
+  const run = timedIn(selectRun.planning, async (part) => {
     const rows = await readForPlanner((await startQuery(part, selectRun)).batches, part, account);
     if (part.isRequired) required.push(rows);
     return rows;
-  };
+  });
   let plan: QueryPlan;
   try {
     if (statement.branches.some(({ items }) => items.length >= WIDE_ITEMS))
