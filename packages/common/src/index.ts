@@ -69,7 +69,6 @@ export type {
   LatestRows,
   RunBatch,
   ScanBlock,
-  TextTest,
   ValueRange,
 } from './block/scan-block.ts';
 export { TextSlots } from './block/text-slots.ts';

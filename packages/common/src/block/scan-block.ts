@@ -22,9 +22,6 @@ export interface ValueRange {
   readonly high: number;
 }
 
-/** A predicate on the string `bytes[from, to)`. It must be deterministic. */
-export type TextTest = (bytes: Uint8Array, from: number, to: number) => boolean;
-
 /**
  * A block of one table's rows, valid until the scan's next step. `colIds` are the columns that the
  * scan was opened with.
