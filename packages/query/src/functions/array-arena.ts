@@ -54,8 +54,8 @@ export function largeBuffer(bytes: number): ArrayBuffer {
 }
 
 function takeSpare(bytes: number): ArrayBuffer | undefined {
-  const list = spares.get(bytes);
-  while (list !== undefined && list.length > 0) {
+  const list = spares.get(bytes) ?? [];
+  while (list.length > 0) {
     const buffer = list.pop()!.deref();
     if (buffer === undefined) continue;
     new Uint8Array(buffer).fill(0);

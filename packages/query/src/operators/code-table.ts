@@ -1,26 +1,27 @@
 import { grown, grownLength } from '../functions/aggregator.ts';
-import { NO_DOUBLES, NO_INTS, newInts } from '../functions/short-arrays.ts';
+import { NO_DOUBLES, NO_INTS, newDoubles, newInts } from '../functions/short-arrays.ts';
 import { LOOK_UP_ROWS } from '../functions/hashing/dictionary.ts';
 
 /** The result of a search for a key that is not in the table. */
 export const NO_ENTRY = -1;
 
-/** The codes of a key that its bucket holds. Any others are compared only if those are equal. */
+/** A bucket holds a key of up to this many codes. Of a wider key, it holds the hash. */
 const CODES_IN_BUCKET = 2;
 /** The two words of the one NaN that stands for all. */
 const NULL_LOW = 0;
 const NULL_HIGH = 0x7ff8_0000;
 const FIRST_BITS = 4;
-/** A table of up to 2¹³ buckets stays in the processor's cache. */
-const CACHED_BITS = 13;
+/** A table of up to 2¹² buckets stays in the processor's cache. */
+const CACHED_BITS = 12;
 /** The share of buckets in use. Collisions cost most where cache misses cost nothing. */
 const CACHED_LOAD = 1 / 4;
-const LARGE_LOAD = 2 / 3;
+const UNCACHED_LOAD = 2 / 3;
 
 /** The keys that are being looked up, row after row, and the same as 32-bit words. */
 let rowKeys = new Float64Array(0);
 let rowWords = new Int32Array(0);
-/** Where the search for each of them begins. */
+/** Their hashes, and where the search for each of them begins. */
+const rowHashes = new Int32Array(LOOK_UP_ROWS);
 const rowBuckets = new Int32Array(LOOK_UP_ROWS);
 /** Receives what is read only to bring it into the cache. */
 const fetched = new Int32Array(LOOK_UP_ROWS);
@@ -30,7 +31,7 @@ const fetched = new Int32Array(LOOK_UP_ROWS);
  * codes, as `KeyColumn` makes them: doubles, never -0, of which all NaNs are equal.
  *
  * It is a hash table with open addressing. A bucket is the entry + 1, or 0 if it is free, followed by
- * the words of the first codes. So a look-up usually reads one place in memory.
+ * the words of the key, so that a look-up usually reads one place in memory.
  */
 export class CodeTable {
   readonly #width: number;
@@ -46,7 +47,7 @@ export class CodeTable {
 
   constructor(width: number) {
     this.#width = width;
-    this.#stride = 1 + 2 * Math.min(width, CODES_IN_BUCKET);
+    this.#stride = 1 + (width > CODES_IN_BUCKET ? 1 : 2 * width);
     if (rowKeys.length >= width * LOOK_UP_ROWS) return;
     rowKeys = new Float64Array(width * LOOK_UP_ROWS);
     rowWords = new Int32Array(rowKeys.buffer);
@@ -95,7 +96,8 @@ export class CodeTable {
     findBuckets(count, width, this.#bits, this.#stride);
     if (this.#bits > CACHED_BITS) fetchBuckets(this.#buckets, count);
     if (width === 1) this.#probeSingles(count, into, at, adds);
-    else this.#probeMultiples(count, into, at, adds);
+    else if (width === 2) this.#probePairs(count, into, at, adds);
+    else this.#probeWideKeys(count, into, at, adds);
   }
 
   #probeSingles(count: number, into: Int32Array, at: number, adds: boolean): void {
@@ -115,12 +117,11 @@ export class CodeTable {
     }
   }
 
-  #probeMultiples(count: number, into: Int32Array, at: number, adds: boolean): void {
+  #probePairs(count: number, into: Int32Array, at: number, adds: boolean): void {
     const buckets = this.#buckets;
     const words = rowWords;
     const end = buckets.length;
-    const width = this.#width;
-    for (let i = 0, own = 0; i < count; i++, own += 2 * width) {
+    for (let i = 0, own = 0; i < count; i++, own += 4) {
       let bucket = rowBuckets[i]!;
       let found = buckets[bucket]!;
       while (found !== 0) {
@@ -128,8 +129,7 @@ export class CodeTable {
           (buckets[bucket + 1]! ^ words[own]!) | (buckets[bucket + 2]! ^ words[own + 1]!);
         const second =
           (buckets[bucket + 3]! ^ words[own + 2]!) | (buckets[bucket + 4]! ^ words[own + 3]!);
-        if ((first | second) === 0 && (width === CODES_IN_BUCKET || this.#hasRest(found - 1, i)))
-          break;
+        if ((first | second) === 0) break;
         bucket = bucket + 5 === end ? 0 : bucket + 5;
         found = buckets[bucket]!;
       }
@@ -137,10 +137,23 @@ export class CodeTable {
     }
   }
 
-  /** Whether an entry has those codes of key `i` that its bucket lacks. */
-  #hasRest(entry: number, i: number): boolean {
+  #probeWideKeys(count: number, into: Int32Array, at: number, adds: boolean): void {
+    const buckets = this.#buckets;
+    const end = buckets.length;
+    for (let i = 0; i < count; i++) {
+      let bucket = rowBuckets[i]!;
+      let found = buckets[bucket]!;
+      while (found !== 0 && (buckets[bucket + 1] !== rowHashes[i] || !this.#hasKey(found - 1, i))) {
+        bucket = bucket + 2 === end ? 0 : bucket + 2;
+        found = buckets[bucket]!;
+      }
+      into[at + i] = found === 0 && adds ? this.#add(i, bucket) : found - 1;
+    }
+  }
+
+  #hasKey(entry: number, i: number): boolean {
     const width = this.#width;
-    for (let k = CODES_IN_BUCKET; k < width; k++) {
+    for (let k = 0; k < width; k++) {
       const own = this.#codes[entry * width + k]!;
       const other = rowKeys[i * width + k]!;
       if (own !== other && (own === own || other === other)) return false;
@@ -152,14 +165,20 @@ export class CodeTable {
   #add(i: number, bucket: number): number {
     const width = this.#width;
     const entry = this.#count++;
-    if (this.#count * width > this.#codes.length)
-      this.#codes = grown(this.#codes, grownLength(entry, this.#count) * width, 0);
+    if (this.#count * width > this.#codes.length) this.#growCodes();
     const codes = this.#codes;
     for (let k = 0; k < width; k++) codes[entry * width + k] = rowKeys[i * width + k]!;
     const buckets = this.#buckets;
     buckets[bucket] = entry + 1;
-    for (let w = 1; w < this.#stride; w++) buckets[bucket + w] = rowWords[2 * i * width + w - 1]!;
+    if (width > CODES_IN_BUCKET) buckets[bucket + 1] = rowHashes[i]!;
+    else for (let w = 0; w < 2 * width; w++) buckets[bucket + 1 + w] = rowWords[2 * i * width + w]!;
     return entry;
+  }
+
+  #growCodes(): void {
+    const smaller = this.#codes;
+    this.#codes = newDoubles(grownLength(this.#count - 1, this.#count) * this.#width);
+    this.#codes.set(smaller);
   }
 
   #reserve(extra: number): void {
@@ -181,45 +200,40 @@ export class CodeTable {
       if (found === 0) continue;
       const hash =
         this.#width > CODES_IN_BUCKET
-          ? this.#hashOfEntry(found - 1)
+          ? smaller[from + 1]!
           : hashWords(smaller, from + 1, from + stride);
       let to = (hash >>> shift) * stride;
       while (buckets[to] !== 0) to = to + stride === buckets.length ? 0 : to + stride;
       for (let w = 0; w < stride; w++) buckets[to + w] = smaller[from + w]!;
     }
   }
-
-  /** Overwrites the first of `rowKeys`. */
-  #hashOfEntry(entry: number): number {
-    const width = this.#width;
-    for (let k = 0; k < width; k++) packCode(this.#codes[entry * width + k]!, k);
-    return hashWords(rowWords, 0, 2 * width);
-  }
 }
 
 function capacityOf(bits: number): number {
-  return Math.floor(2 ** bits * (bits <= CACHED_BITS ? CACHED_LOAD : LARGE_LOAD));
+  return Math.floor(2 ** bits * (bits <= CACHED_BITS ? CACHED_LOAD : UNCACHED_LOAD));
 }
 
-/** Copies code `k` of each key to `rowKeys`. */
+/** Copies code `k` of each key to `rowKeys`. Equal codes get equal words. */
 function packCodes(codes: Float64Array, count: number, k: number, width: number): void {
-  for (let i = 0, at = k; i < count; i++, at += width) packCode(codes[i]!, at);
-}
-
-/** Equal codes get equal words. */
-function packCode(code: number, at: number): void {
-  if (code === code) rowKeys[at] = code;
-  else {
-    rowWords[2 * at] = NULL_LOW;
-    rowWords[2 * at + 1] = NULL_HIGH;
+  const keys = rowKeys;
+  const words = rowWords;
+  for (let i = 0, at = k; i < count; i++, at += width) {
+    const code = codes[i]!;
+    keys[at] = code;
+    if (code === code) continue;
+    words[2 * at] = NULL_LOW;
+    words[2 * at + 1] = NULL_HIGH;
   }
 }
 
 function findBuckets(count: number, width: number, bits: number, stride: number): void {
   const words = rowWords;
   const shift = 32 - bits;
-  for (let i = 0, from = 0; i < count; i++, from += 2 * width)
-    rowBuckets[i] = Math.imul(hashWords(words, from, from + 2 * width) >>> shift, stride);
+  for (let i = 0, from = 0; i < count; i++, from += 2 * width) {
+    const hash = hashWords(words, from, from + 2 * width);
+    rowHashes[i] = hash;
+    rowBuckets[i] = Math.imul(hash >>> shift, stride);
+  }
 }
 
 /** Reads the buckets in a loop without branches, so that their cache misses overlap. */

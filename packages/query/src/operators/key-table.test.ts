@@ -75,7 +75,7 @@ test('groups are the distinct keys in order of appearance', () => {
 
 test.each([1, 2, 3])('a table of %i key columns finds its groups after it has grown', (width) => {
   const rows = 40_000;
-  // The keys differ only in their last column, which a wide table keeps outside its buckets.
+  // The keys differ only in their last column.
   const vectors = Array.from({ length: width }, (_, k) =>
     makeVector(
       SqlType.INT,

@@ -2,7 +2,7 @@
 import { SqlType, seededRandom } from '@tdnode/common';
 import { parseStatement, type SelectStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
-import { RULES_OFF, thresholdAt, withSettings } from '../../test/tuning.ts';
+import { RULES_OFF, thresholdAt, withSettings, type Setting } from '../../test/tuning.ts';
 import { NOW, column, environmentOf, query, text, type World } from '../../test/world.ts';
 import { explainPlan, planSelect } from '../index.ts';
 
@@ -23,14 +23,16 @@ const world: World = {
     name: `t${table}`,
     tags: [table % 3],
     vgId: 2 + (table % 2),
-    rows: Array.from({ length: 600 }, (_, i) => [
-      NOW + i * 1000,
-      orNull(text(`s${draw(300)}`)),
-      orNull(table === 1 && draw(50) === 0 ? 2n ** 60n + BigInt(draw(3)) : draw(200)),
-      orNull(draw(4)),
-    ]),
+    rows: Array.from({ length: 600 }, (_, i) => ({
+      ts: NOW + i * 1000,
+      values: [
+        orNull(text(`s${draw(300)}`)),
+        orNull(table === 1 && draw(50) === 0 ? 2n ** 60n + BigInt(draw(3)) : draw(200)),
+        orNull(draw(4)),
+      ],
+    })),
   })),
-  options: { blockRows: 250, hasStats: true, hasNewestRow: true },
+  options: { blockRows: 250, hasStats: true, hasNewestRow: true, dictionaries: 'block' },
   environment: { dialect: 3 },
 };
 
@@ -39,6 +41,12 @@ function isUnsorted(sql: string): boolean {
   return explainPlan(planSelect(select, environmentOf(world)))
     .join()
     .includes('unsorted');
+}
+
+/** A batch may have a small 64-bit integer as a number or as a bigint. */
+async function rowsOf(sql: string, settings: readonly Setting[]): Promise<unknown[][]> {
+  const { rows } = await withSettings(settings, () => query(sql, world));
+  return rows.map((row) => row.map((value) => (value === null ? null : String(value))));
 }
 
 const SORTED = RULES_OFF.filter(({ subject }) => subject.startsWith('freeOrder'));
@@ -59,11 +67,11 @@ test.each([
   'select n, count(*) from (select s, count(*) n from st group by s) group by n order by n',
   'select count(*) from (select distinct s, v from st)',
 ])('unsorted: %s', async (sql) => {
-  const expected = await withSettings(SORTED, () => query(sql, world));
+  const expected = await rowsOf(sql, SORTED);
+  expect(expected.flat().join(), 'the result has values').toMatch(/[1-9]/u);
   expect(isUnsorted(sql)).toBe(true);
-  expect((await query(sql, world)).rows).toEqual(expected.rows);
-  const divided = await withSettings(IN_PARTITIONS, () => query(sql, world));
-  expect(divided.rows).toEqual(expected.rows);
+  expect(await rowsOf(sql, [])).toEqual(expected);
+  expect(await rowsOf(sql, IN_PARTITIONS)).toEqual(expected);
 });
 
 test.each([

@@ -192,6 +192,8 @@ export const MAX_SPARSE_SLOTS = new Threshold(60_000, 1, Infinity);
 export const SPARSE_SLOT_SHARE = new Threshold(3 / 4, 0, 1);
 /** With more slots, states whose order is free are merged by partitions, even if they fit in memory. */
 export const MAX_UNPARTITIONED_SLOTS = new Threshold(500_000, 1, Infinity);
+/** A partition that is still too large is divided again, by further bits of the hash, up to this depth. */
+export const MAX_PARTITION_DEPTH = new Threshold(3, 0, 6);
 /** If fewer slots exceed the memory, their states are large, and partitions would not divide them evenly. */
 export const MIN_PARTITIONED_SLOTS = new Threshold(64, 2, Infinity);
 /** Ordered states are turned into results at this many slots. */

@@ -105,7 +105,7 @@ test('a merge pauses within a batch when isDue returns true', async () => {
   });
   const { value } = await answer.next();
   expect(value?.rows).toBeGreaterThan(0);
-  // By then two tables' groups were merged, at most a hundred at a time.
-  expect(pauses).toBeGreaterThan((2 * ROWS) / 100);
+  // By then two tables' groups were merged, at most 512 at a time.
+  expect(pauses).toBeGreaterThan((2 * ROWS) / 512);
   await answer.return(undefined);
 });

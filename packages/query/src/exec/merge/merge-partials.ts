@@ -22,10 +22,11 @@ import { resultOfOneBatch } from './one-batch.ts';
 import { partialBatches } from '../aggregate/partials.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 import { partialTypes, slotKeys, sortPartials } from './sort-partials.ts';
-import { MAX_PARTITION_DEPTH, PARTITIONS, StatePartitions } from './state-partitions.ts';
+import { PARTITIONS, StatePartitions } from './state-partitions.ts';
 import { SpilledSets } from '../rows/spilled-sets.ts';
 import {
   BUDGET_PER_MERGED_ROW,
+  MAX_PARTITION_DEPTH,
   MAX_UNPARTITIONED_SLOTS,
   MIN_PARTITIONED_SLOTS,
   SHARE_OF_ORDERED_SLOTS,
@@ -179,7 +180,7 @@ class Merging {
     for await (const batch of partials) {
       await this.#add(batch);
       const fits = this.#merger.reserve(host.memory.budgetBytes * SHARE_OF_SLOTS.value);
-      if (depth < MAX_PARTITION_DEPTH && this.#needsPartitions(fits))
+      if (depth < MAX_PARTITION_DEPTH.value && this.#needsPartitions(fits))
         return yield* this.#ofPartitions(partials, partialTypes(this.#merge.shape, batch), depth);
       if (fits) continue;
       // Only another thread may have the disk.

@@ -20,8 +20,6 @@ import type { RunningHost } from '../host/plan-host.ts';
 
 const PARTITION_BITS = 5;
 export const PARTITIONS = 2 ** PARTITION_BITS;
-/** A partition that is still too large is divided by the next bits of the hash, this many times. */
-export const MAX_PARTITION_DEPTH = 3;
 
 type Host = Pick<RunningHost, 'memory' | 'newFile' | 'isDue' | 'pause'>;
 
