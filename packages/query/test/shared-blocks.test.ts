@@ -2,6 +2,7 @@
 import { openWithTables } from '@tdnode/testcluster';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
+import { thresholdAt, withSettings } from './tuning.ts';
 
 const DEVICES = 200;
 const SITES = 10;
@@ -94,4 +95,45 @@ test.each([
         expect(groups, text).toEqual(countsAndSums(selected, keyOf));
       }
     }
+});
+
+test('expressions and retained values give the results that they give table by table', async () => {
+  const clock = new ManualClock();
+  const { server } = await openWithTables(clock, 'vgroups 1', { compatibleWith: 3 });
+  onTestFinished(() => server.close());
+  const start = clock.now() - 1000;
+  await server.sql('create table texts (ts timestamp, v bigint, s binary(900)) tags (site int)');
+  // Only the last device has a value that overflows, at one time.
+  const inserts = rows.map((own, device) => {
+    const values = own.map(({ t, v }) => {
+      const isHuge = device === DEVICES - 1 && t === 100;
+      return `(${start + t}, ${isHuge ? 2n ** 62n : v}, '${'Ab'.repeat(v % 3 === 0 ? v % 400 : 1)}')`;
+    });
+    return `text${device} using texts tags (${device % SITES}) values ${values.join('')}`;
+  });
+  for (const insert of inserts) await server.sql(`insert into ${insert}`);
+  const queries = [
+    'select v % 7, count(*), sum(v % 5) from texts where site < 6 group by v % 7',
+    `select site, max(length(replace(s, 'b', 'cc'))), count(distinct lower(s)) from texts where ts > ${start + 42} group by site`,
+    `select _wstart, sum(length(repeat(s, 9))), min(ts) from texts where v % 2 = 0 interval(${WINDOW}a)`,
+    `select length(upper(s)), _wstart, median(v) from texts partition by length(upper(s)) interval(${WINDOW}a)`,
+    'select hyperloglog(s), percentile(v, 90), bit_or(v) from texts',
+    'select sum(v * 4) from texts where site < 9',
+    'select sum(v * 4) from texts where v < 1000',
+    'select sum(v * 4) from texts where site < 9 or v < 1000',
+    `select sum(v * 4) from texts where ts > ${start + 100}`,
+    'select sum(v * 4) from texts where site > 2',
+  ];
+  const results = async (): Promise<unknown[]> => {
+    const all = [];
+    for (const text of queries) all.push(await server.sql(text).catch(String));
+    return all;
+  };
+  const expected = await withSettings([thresholdAt('MIN_BATCH_TABLES', Infinity)], results);
+  expect(expected.map((result) => typeof result === 'string').indexOf(true)).toBe(
+    queries.length - 1,
+  );
+  expect(await results()).toEqual(expected);
+  await server.sql('flush database d');
+  expect(await results()).toEqual(expected);
 });

@@ -172,9 +172,7 @@ export interface FunctionDoc {
 
 /** What a function needs of the order of its rows. */
 export type RowOrder =
-  /** Nothing, and one range may even hold rows of several tables. */
-  | 'mixed'
-  /** Nothing: any order gives the same result. */
+  /** Nothing: any order gives the same result, and one range may even hold rows of several tables. */
   | 'any'
   /** The result may depend on the order, as among ties, but that need not be one of time. */
   | 'given'
@@ -298,7 +296,7 @@ export interface FunctionDefinition {
 
 /** Whether the result depends on neither the times nor the order of the rows. */
 export function ignoresOrder({ order }: FunctionDefinition): boolean {
-  return order === 'mixed' || order === 'any';
+  return order === 'any';
 }
 
 /** Whether a window's result needs only its own rows, whose blocks may be read in any order. */

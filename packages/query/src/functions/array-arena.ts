@@ -57,7 +57,8 @@ function takeSpare(bytes: number): ArrayBuffer | undefined {
   const list = spares.get(bytes) ?? [];
   while (list.length > 0) {
     const buffer = list.pop()!.deref();
-    if (buffer === undefined) continue;
+    // Its last owner may also have freed it.
+    if (buffer?.byteLength !== bytes) continue;
     new Uint8Array(buffer).fill(0);
     return buffer;
   }

@@ -122,7 +122,7 @@ export const avg: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'yes',
-  order: 'mixed',
+  order: 'any',
   seesNull: false,
   ofNoRows: null,
   carries: true,

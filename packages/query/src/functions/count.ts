@@ -93,7 +93,7 @@ export const count: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'yes',
-  order: 'mixed',
+  order: 'any',
   seesNull: false,
   ofNoRows: 0,
   carries: false,

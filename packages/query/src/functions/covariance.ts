@@ -181,7 +181,7 @@ function define(
     packs: 'number pair',
     parameters: [],
     onSupertables: 'yes',
-    order: 'mixed',
+    order: 'any',
     seesNull: false,
     ofNoRows,
     carries: false,

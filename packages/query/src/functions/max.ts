@@ -13,7 +13,7 @@ export const max: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'yes',
-  order: 'mixed',
+  order: 'any',
   seesNull: false,
   ofNoRows: null,
   carries: true,

@@ -137,7 +137,7 @@ export const spread: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'yes',
-  order: 'mixed',
+  order: 'any',
   seesNull: false,
   ofNoRows: null,
   carries: true,

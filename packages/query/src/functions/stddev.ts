@@ -147,7 +147,7 @@ function define(
     isExpandable: false,
     parameters: [],
     onSupertables: 'yes',
-    order: 'mixed',
+    order: 'any',
     seesNull: false,
     ofNoRows: null,
     carries: of === 'Population',

@@ -241,7 +241,7 @@ export const sum: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'yes',
-  order: 'mixed',
+  order: 'any',
   seesNull: false,
   ofNoRows: null,
   carries: false,

@@ -15,3 +15,8 @@ export function storedColumns(columns: readonly ScanColumn[]): ScanColumn[] {
 export function isOfTable({ steps }: Program): boolean {
   return steps.every(({ kind }) => kind !== 'column' && kind !== 'time');
 }
+
+/** Whether the program's value depends on a tag or on the table's name. */
+export function readsTable({ steps }: Program): boolean {
+  return steps.some(({ kind }) => kind === 'tag' || kind === 'tbname');
+}

@@ -5,7 +5,7 @@
  */
 import type { Vector } from '@tdnode/common';
 import { NO_INPUT, type AggregateFragment, type Condition } from '@tdnode/contracts';
-import { grownInts, type SlotRanges } from '../../functions/aggregator.ts';
+import { grownInts, ignoresOrder, type SlotRanges } from '../../functions/aggregator.ts';
 import { NO_INTS } from '../../functions/short-arrays.ts';
 import { findFunction } from '../../functions/table.ts';
 import { BlockRowsFinder, type SelectedRows } from '../../operators/block-rows.ts';
@@ -39,7 +39,7 @@ export function takesBatches(fragment: AggregateFragment): boolean {
     (fragment.ignoresAppearance === true ||
       fragment.groupBy.every(({ kind }) => kind !== 'column')) &&
     (window === undefined || (isIntervalWindow(window) && !windowCutter(window).overlaps)) &&
-    functions.every((call) => findFunction(call.name)!.order === 'mixed' && !call.tracksRow)
+    functions.every((call) => ignoresOrder(findFunction(call.name)!) && !call.tracksRow)
   );
 }
 

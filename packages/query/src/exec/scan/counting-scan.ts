@@ -10,7 +10,7 @@ import type {
   ScanTable,
   TableSets,
 } from '../../scan.ts';
-import { ForwardingScan } from './forwarding-scan.ts';
+import { ForwardingScan, withOwnBatches } from './forwarding-scan.ts';
 
 /** What one fragment read. */
 export interface ScanCounts {
@@ -69,14 +69,10 @@ export class CountingScan extends ForwardingScan {
 
   #countedSets(sets: TableSets): TableSets {
     return {
-      childTids: (supertableUid, tests) => sets.childTids(supertableUid, tests),
-      tableAt: (tid) => sets.tableAt(tid),
-      tags: (tids, colId, type) => sets.tags(tids, colId, type),
-      keyOrders: (supertableUid) => sets.keyOrders(supertableUid),
-      openBatches: (tids, spec) => {
+      ...withOwnBatches(sets, (tids, spec) => {
         const batches = sets.openBatches(tids, spec);
         return batches && this.#countedBatches(batches, tids.length);
-      },
+      }),
       latest: (tids, spec) => {
         const reading = sets.latest(tids, spec);
         return reading && this.#countedLatest(reading);

@@ -1,6 +1,6 @@
-/** The base class of scan decorators. It forwards every call to the wrapped scan, but goes table by table. */
+/** The base class of scan decorators. It forwards every call to the wrapped scan, but offers no sets of tables. */
 import type { FeedPosition, TimeRange } from '@tdnode/contracts';
-import type { BlockCursor, Scan, ScanSpec, ScanTable, TagTest } from '../../scan.ts';
+import type { BlockCursor, Scan, ScanSpec, ScanTable, TableSets, TagTest } from '../../scan.ts';
 
 export class ForwardingScan implements Scan {
   protected readonly scan: Scan;
@@ -39,4 +39,16 @@ export class ForwardingScan implements Scan {
   countRows(table: ScanTable, from: number, to: number): number | undefined {
     return this.scan.countRows(table, from, to);
   }
+}
+
+/** The sets of a decorator that reads batches in its own way, and has no latest values. */
+export function withOwnBatches(sets: TableSets, openBatches: TableSets['openBatches']): TableSets {
+  return {
+    childTids: (supertableUid, tests) => sets.childTids(supertableUid, tests),
+    tableAt: (tid) => sets.tableAt(tid),
+    tags: (tids, colId, type) => sets.tags(tids, colId, type),
+    keyOrders: (supertableUid) => sets.keyOrders(supertableUid),
+    openBatches,
+    latest: () => undefined,
+  };
 }

@@ -1,11 +1,19 @@
 import { MAX_BATCH_ROWS, isStringType, type CodedColumn, type Vector } from '@tdnode/common';
 import type { Condition, Fragment, ScanColumn } from '@tdnode/contracts';
 import { shortDictionaryOf } from '../../operators/codes.ts';
-import { sliceVector } from '../../operators/vectors.ts';
 import { columnPartsOf } from '../../scalar/column-parts.ts';
 import { READ_UNITS, RowCost, rowsPerPart } from '../../scalar/cost.ts';
-import type { BlockCursor, Scan, ScanBlock, ScanSpec, ScanTable } from '../../scan.ts';
-import { ForwardingScan } from './forwarding-scan.ts';
+import type {
+  BlockCursor,
+  RunBatch,
+  Scan,
+  ScanBlock,
+  ScanSpec,
+  ScanTable,
+  TableSets,
+} from '../../scan.ts';
+import { PartOfBlock, partsOfBatch } from './block-parts.ts';
+import { ForwardingScan, withOwnBatches } from './forwarding-scan.ts';
 import { SHORT_PATTERN_BYTES } from '../../tuning/thresholds.ts';
 
 /**
@@ -107,6 +115,27 @@ class ShortBlocks extends ForwardingScan {
     return rowsPerPart(perRow + (units * values) / rows) >= rows ? rows : maxRows;
   }
 
+  /** Undefined if the work depends on a table's tags. */
+  get sets(): TableSets | undefined {
+    const { sets } = this.scan;
+    if (sets === undefined || this.#cost.tags.size > 0) return undefined;
+    return withOwnBatches(sets, (tids, spec) => {
+      const batches = sets.openBatches(tids, spec);
+      return batches && this.#shortBatches(batches, spec);
+    });
+  }
+
+  *#shortBatches(
+    batches: Iterable<RunBatch | undefined>,
+    { colIds }: ScanSpec,
+  ): Generator<RunBatch | undefined> {
+    for (const batch of batches) {
+      const maxRows = batch === undefined ? 0 : this.#maxRowsOf(batch.block, colIds, 0);
+      if (batch === undefined || batch.block.rows <= maxRows) yield batch;
+      else yield* partsOfBatch(batch, maxRows);
+    }
+  }
+
   override open(table: ScanTable, spec: ScanSpec): BlockCursor {
     const cursor = this.scan.open(table, spec);
     let tagUnits = 0;
@@ -135,54 +164,5 @@ class ShortBlocks extends ForwardingScan {
       },
       close: () => cursor.close(),
     };
-  }
-}
-
-/** Rows `[from, from + rows)` of a block. */
-class PartOfBlock implements ScanBlock {
-  readonly rows: number;
-  readonly #block: ScanBlock;
-  readonly #from: number;
-  readonly #columns: Vector[] = [];
-
-  constructor(block: ScanBlock, from: number, rows: number) {
-    this.rows = rows;
-    this.#block = block;
-    this.#from = from;
-  }
-
-  get stride(): number {
-    return this.#block.stride ?? 0;
-  }
-
-  get tsFirst(): number {
-    return this.#block.ts()[this.#from]!;
-  }
-
-  get tsLast(): number {
-    return this.#block.ts()[this.#from + this.rows - 1]!;
-  }
-
-  ts(): Float64Array {
-    return this.#block.ts().subarray(this.#from, this.#from + this.rows);
-  }
-
-  /** Cached, since thousands of expressions read the same few columns. */
-  column(i: number): Vector {
-    return (this.#columns[i] ??= sliceVector(
-      this.#block.column(i),
-      this.#from,
-      this.#from + this.rows,
-    ));
-  }
-
-  coded(i: number): CodedColumn | undefined {
-    const whole = this.#block.coded?.(i);
-    return whole && { ...whole, codes: whole.codes.subarray(this.#from, this.#from + this.rows) };
-  }
-
-  /** The whole block's statistics do not apply to a part of it. */
-  stats(): undefined {
-    return undefined;
   }
 }
