@@ -1,6 +1,8 @@
 import { grown, grownLength } from '../functions/aggregator.ts';
 import { NO_DOUBLES, NO_INTS, newDoubles, newInts } from '../functions/short-arrays.ts';
 import { LOOK_UP_ROWS } from '../functions/hashing/dictionary.ts';
+import { MIN_DENSE_ENTRIES } from '../tuning/thresholds.ts';
+import { DenseIndex } from './dense-index.ts';
 
 /** The result of a search for a key that is not in the table. */
 export const NO_ENTRY = -1;
@@ -10,6 +12,8 @@ const CODES_IN_BUCKET = 2;
 /** The two words of the one NaN that stands for all. */
 const NULL_LOW = 0;
 const NULL_HIGH = 0x7ff8_0000;
+/** Its fraction, in 32 bits. */
+const GOLDEN_RATIO = 0x9e37_79b1;
 const FIRST_BITS = 4;
 /** A table of up to 2¹² buckets stays in the processor's cache. */
 const CACHED_BITS = 12;
@@ -23,6 +27,8 @@ let rowWords = new Int32Array(0);
 /** Their hashes, and where the search for each of them begins. */
 const rowHashes = new Int32Array(LOOK_UP_ROWS);
 const rowBuckets = new Int32Array(LOOK_UP_ROWS);
+const single = new Float64Array(1);
+const singleWords = new Int32Array(single.buffer);
 /** Receives what is read only to bring it into the cache. */
 const fetched = new Int32Array(LOOK_UP_ROWS);
 
@@ -31,7 +37,8 @@ const fetched = new Int32Array(LOOK_UP_ROWS);
  * codes, as `KeyColumn` makes them: doubles, never -0, of which all NaNs are equal.
  *
  * It is a hash table with open addressing. A bucket is the entry + 1, or 0 if it is free, followed by
- * the words of the key, so that a look-up usually reads one place in memory.
+ * the words of the key, so that a look-up usually reads one place in memory. A `DenseIndex` takes
+ * the place of the buckets whenever it needs less memory.
  */
 export class CodeTable {
   readonly #width: number;
@@ -44,6 +51,7 @@ export class CodeTable {
   #bits = FIRST_BITS;
   /** The entries that the buckets may take. */
   #capacity = 0;
+  #dense: DenseIndex | undefined;
 
   constructor(width: number) {
     this.#width = width;
@@ -63,15 +71,17 @@ export class CodeTable {
   }
 
   get byteSize(): number {
-    return this.#buckets.byteLength + this.#codes.byteLength;
+    return (this.#dense?.places ?? this.#buckets).byteLength + this.#codes.byteLength;
   }
 
   /** The bytes by which the buckets would grow for `extra` more entries. */
   bucketGrowth(extra: number): number {
+    // Any key may be one that a dense index lacks.
+    if (this.#dense !== undefined) return this.#bucketBytes(this.#count + extra);
     return this.#count + extra > this.#capacity ? this.#buckets.byteLength : 0;
   }
 
-  /** Adds an entry of one code that `lookUp` will never be asked for. */
+  /** Adds an entry of one code, which `lookUp` does not find. */
   append(code: number): number {
     const entry = this.#count++;
     if (entry >= this.#codes.length) this.#codes = grown(this.#codes, this.#count, 0);
@@ -91,13 +101,62 @@ export class CodeTable {
     adds: boolean,
   ): void {
     const width = this.#width;
-    this.#reserve(adds ? count : 1);
+    if (width === 1 && this.#locateDense(columns[0]!, count, adds))
+      return this.#probeDense(columns[0]!, count, into, at, adds);
+    this.#reserve(this.#count + (adds ? count : 1));
     for (let k = 0; k < width; k++) packCodes(columns[k]!, count, k, width);
-    findBuckets(count, width, this.#bits, this.#stride);
+    if (width === 1) findSingleBuckets(count, this.#bits);
+    else findBuckets(count, width, this.#bits, this.#stride);
     if (this.#bits > CACHED_BITS) fetchBuckets(this.#buckets, count);
     if (width === 1) this.#probeSingles(count, into, at, adds);
     else if (width === 2) this.#probePairs(count, into, at, adds);
     else this.#probeWideKeys(count, into, at, adds);
+  }
+
+  /** Fills `rowBuckets` with the places of the codes. Returns false if the buckets must be used. */
+  #locateDense(codes: Float64Array, count: number, adds: boolean): boolean {
+    if (this.#dense?.locate(codes, count, rowBuckets, adds) === true) return true;
+    if (!adds) return false;
+    const needed = this.#count + count;
+    // The choice is made anew only when all entries have to be copied anyway.
+    const mustCopy = this.#dense !== undefined || needed > this.#capacity;
+    if (!mustCopy) return false;
+    if (this.#dense === undefined && needed < MIN_DENSE_ENTRIES.value) return false;
+    const lists = [this.#codes.subarray(0, this.#count), codes.subarray(0, count)];
+    const dense = DenseIndex.covering(lists, this.#bucketBytes(needed));
+    if (dense === undefined && this.#dense === undefined) return false;
+    this.#reindex(dense, needed);
+    return dense?.locate(codes, count, rowBuckets, adds) === true;
+  }
+
+  /** Enters all entries of one code in a new dense index, or in new buckets. */
+  #reindex(dense: DenseIndex | undefined, needed: number): void {
+    const count = this.#count;
+    this.#dense = dense;
+    this.#buckets = NO_INTS;
+    this.#capacity = 0;
+    this.#count = 0;
+    if (dense === undefined) this.#reserve(needed);
+    for (let from = 0; from < count; from += LOOK_UP_ROWS) {
+      const codes = this.#codes.subarray(from, Math.min(count, from + LOOK_UP_ROWS));
+      this.lookUp([codes], codes.length, fetched, 0, true);
+    }
+  }
+
+  #probeDense(
+    codes: Float64Array,
+    count: number,
+    into: Int32Array,
+    at: number,
+    adds: boolean,
+  ): void {
+    const { places } = this.#dense!;
+    fetchBuckets(places, count);
+    for (let i = 0; i < count; i++) {
+      const place = rowBuckets[i]!;
+      if (places[place] === 0 && adds) places[place] = this.append(codes[i]!) + 1;
+      into[at + i] = places[place]! - 1;
+    }
   }
 
   #probeSingles(count: number, into: Int32Array, at: number, adds: boolean): void {
@@ -181,10 +240,13 @@ export class CodeTable {
     this.#codes.set(smaller);
   }
 
-  #reserve(extra: number): void {
-    const needed = this.#count + extra;
+  #bucketBytes(entries: number): number {
+    return 2 ** bitsFor(entries) * this.#stride * 4;
+  }
+
+  #reserve(needed: number): void {
     if (needed <= this.#capacity) return;
-    while (needed > capacityOf(this.#bits)) this.#bits++;
+    this.#bits = bitsFor(needed);
     this.#capacity = capacityOf(this.#bits);
     const smaller = this.#buckets;
     this.#buckets = newInts(2 ** this.#bits * this.#stride);
@@ -198,15 +260,26 @@ export class CodeTable {
     for (let from = 0; from < smaller.length; from += stride) {
       const found = smaller[from]!;
       if (found === 0) continue;
-      const hash =
-        this.#width > CODES_IN_BUCKET
-          ? smaller[from + 1]!
-          : hashWords(smaller, from + 1, from + stride);
+      const hash = this.#hashOfBucket(smaller, from);
       let to = (hash >>> shift) * stride;
       while (buckets[to] !== 0) to = to + stride === buckets.length ? 0 : to + stride;
       for (let w = 0; w < stride; w++) buckets[to + w] = smaller[from + w]!;
     }
   }
+
+  #hashOfBucket(buckets: Int32Array, bucket: number): number {
+    if (this.#width > CODES_IN_BUCKET) return buckets[bucket + 1]!;
+    if (this.#width > 1) return hashWords(buckets, bucket + 1, bucket + this.#stride);
+    singleWords[0] = buckets[bucket + 1]!;
+    singleWords[1] = buckets[bucket + 2]!;
+    return hashSingle(single[0]!, singleWords, 0);
+  }
+}
+
+function bitsFor(entries: number): number {
+  let bits = FIRST_BITS;
+  while (entries > capacityOf(bits)) bits++;
+  return bits;
 }
 
 function capacityOf(bits: number): number {
@@ -224,6 +297,22 @@ function packCodes(codes: Float64Array, count: number, k: number, width: number)
     words[2 * at] = NULL_LOW;
     words[2 * at + 1] = NULL_HIGH;
   }
+}
+
+function findSingleBuckets(count: number, bits: number): void {
+  const keys = rowKeys;
+  const words = rowWords;
+  const shift = 32 - bits;
+  for (let i = 0; i < count; i++)
+    rowBuckets[i] = Math.imul(hashSingle(keys[i]!, words, 2 * i) >>> shift, 3);
+}
+
+/**
+ * The hash of a code whose words are at `at`. Multiples of the golden ratio spread a range of integers,
+ * such as ids, so evenly that they hardly collide.
+ */
+function hashSingle(code: number, words: Int32Array, at: number): number {
+  return (code | 0) === code ? Math.imul(code, GOLDEN_RATIO) : hashWords(words, at, at + 2);
 }
 
 function findBuckets(count: number, width: number, bits: number, stride: number): void {
@@ -248,7 +337,7 @@ function hashWords(words: Int32Array, from: number, to: number): number {
     // A small integer has only high bits, which a multiplication does not carry downwards.
     const high = words[at + 1]!;
     const pair = words[at]! ^ Math.imul(high ^ (high >>> 16), 0x85ebca6b);
-    hash = Math.imul((hash + pair) | 0, 0x9e3779b1);
+    hash = Math.imul((hash + pair) | 0, GOLDEN_RATIO);
     hash ^= hash >>> 15;
   }
   return Math.imul(hash, 0x2c1b3c6d);

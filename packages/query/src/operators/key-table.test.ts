@@ -89,3 +89,28 @@ test.each([1, 2, 3])('a table of %i key columns finds its groups after it has gr
   expect(table.count).toBe(rows);
   expect(groups.every((group, row) => group === row)).toBe(true);
 });
+
+test.each([
+  ['ascending ids', (row: number) => 5000 + row],
+  ['descending ids', (row: number) => -row],
+  ['ids with a late outlier', (row: number) => (row === 30_000 ? 2 ** 40 : (row * 7919) % 20_000)],
+  ['ids with a late fraction', (row: number) => (row === 30_000 ? 0.5 : (row * 7919) % 20_000)],
+  ['ids that become dense late', (row: number) => (row * 7919) % 150_000],
+  ['the greatest exact integers', (row: number) => 2 ** 53 - (row % 9000)],
+])('one column of %s', (_name, valueOf) => {
+  const values = Array.from({ length: 60_000 }, (_, row) =>
+    row % 977 === 900 ? null : valueOf(row),
+  );
+  const numbers = new Map([...new Set(values)].map((value, group) => [value, group]));
+  const table = new KeyTable(1);
+  const groups = new Int32Array(values.length);
+  table.groupAll([makeVector(SqlType.DOUBLE, values)], 0, values.length, groups);
+  expect(groups.findIndex((group, row) => group !== numbers.get(values[row] ?? null))).toBe(-1);
+
+  const sought = [...values.slice(0, 2000), 1e12, 7.25, 170_000, ...values.slice(-2000)];
+  table.findAll([makeVector(SqlType.DOUBLE, sought)], 0, sought.length, groups);
+  expect([...groups.subarray(0, sought.length)]).toEqual(
+    sought.map((one) => numbers.get(one) ?? -1),
+  );
+  expect(table.count).toBe(numbers.size);
+});

@@ -182,6 +182,8 @@ export const ROLLUP_CHUNK_TABLES = new Threshold(1024, 1, Infinity);
 export const MIN_KEY_RUN_ROWS = new Threshold(16, 1, Infinity);
 /** Slots are hashed if fewer windows of one group follow each other on average. */
 export const MIN_GROUP_WINDOWS = new Threshold(2, 0, 1_000_000);
+/** From this many groups on, integer keys that fill much of their range index an array instead of a hash table. */
+export const MIN_DENSE_ENTRIES = new Threshold(1024, 0, Infinity);
 /** Keys with at most this many combinations in a block are told apart without hashing. */
 export const MAX_KEY_COMBINATIONS = new Threshold(65_536, 0, 4 * MIB);
 /** If times ascend for fewer rows on average, sorting a batch is cheaper than taking each run. */
