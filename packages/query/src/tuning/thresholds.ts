@@ -192,6 +192,8 @@ export const MIN_ASCENDING_ROWS = new Threshold(8, 0, 1_000_000);
 export const MAX_SPARSE_SLOTS = new Threshold(60_000, 1, Infinity);
 /** The slots per row from which that counts as nearly every row. */
 export const SPARSE_SLOT_SHARE = new Threshold(3 / 4, 0, 1);
+/** It stops sending early when a greater share of the groups that it sent first has come again. */
+export const MAX_RECURRING_SHARE = new Threshold(1 / 3, 0, 1);
 /** With more slots, states whose order is free are merged by partitions, even if they fit in memory. */
 export const MAX_UNPARTITIONED_SLOTS = new Threshold(500_000, 1, Infinity);
 /** A partition that is still too large is divided again, by further bits of the hash, up to this depth. */

@@ -45,6 +45,7 @@ const LITTLE_MEMORY: Base = {
     thresholdAt('MAX_LOCAL_INPUTS', 0),
     thresholdAt('FEW_COMPARED_TABLES', 0),
     thresholdAt('MAX_OWN_SLOTS', 16),
+    thresholdAt('MAX_SPARSE_SLOTS', 16),
     thresholdAt('SLOTS_PER_CHECK', 16),
   ],
   memoryBytes: 2 * MIB,

@@ -28,6 +28,7 @@ import { BlockSlots } from './block-slots.ts';
 import { CallFeeder } from './call-feeder.ts';
 import { Origins } from './origins.ts';
 import type { SlotStates } from './partials.ts';
+import { RecurringGroups } from './recurring-groups.ts';
 import { rowWindows, type RowWindows } from './row-windows.ts';
 import { BLOCK_UNITS } from '../host/slice.ts';
 import { Stretches } from './stretches.ts';
@@ -35,6 +36,7 @@ import { WindowBound } from './window-bound.ts';
 import {
   MAX_HELD_BYTES,
   MAX_OWN_SLOTS,
+  MAX_RECURRING_SHARE,
   MAX_SPARSE_SLOTS,
   SLOTS_PER_CHECK,
   SPARSE_SLOT_SHARE,
@@ -91,6 +93,8 @@ export class AggregateRun implements SlotStates {
   #checkedSlots = 0;
   /** The rows that were grouped by their values. */
   #groupedRows = 0;
+  /** Set once an earlier run of the fragment has been sent because it was sparse. */
+  #recurring: RecurringGroups | undefined;
   #isOutOfMemory = false;
   /** The memory at which the states are sent. */
   readonly #pieceBytes: number;
@@ -189,6 +193,8 @@ export class AggregateRun implements SlotStates {
   get #isSparse(): boolean {
     const { slots } = this.groups;
     if (this.#blockSlots === undefined || slots < MAX_SPARSE_SLOTS.value) return false;
+    // Otherwise the coordinator would have to merge the same groups again and again.
+    if ((this.#recurring?.share ?? 0) > MAX_RECURRING_SHARE.value) return false;
     return slots >= SPARSE_SLOT_SHARE.value * this.#groupedRows;
   }
 
@@ -206,6 +212,11 @@ export class AggregateRun implements SlotStates {
    */
   next(tableGroup?: number): AggregateRun {
     const next = new AggregateRun(this.fragment, this.claim);
+    next.#recurring = this.#recurring;
+    if (this.#isSparse) {
+      next.#recurring?.compare(this.groups);
+      next.#recurring ??= new RecurringGroups(this.groups, this.fragment.groupBy);
+    }
     for (let group = tableGroup ?? Infinity; group < this.#rowWindows.length; group++) {
       const key = this.fragment.groupBy.map((_, k) => this.groups.key(group, k));
       next.#rowWindows[next.groups.group(key)] = this.#rowWindows[group];
