@@ -12,8 +12,6 @@ const CODES_IN_BUCKET = 2;
 /** The two words of the one NaN that stands for all. */
 const NULL_LOW = 0;
 const NULL_HIGH = 0x7ff8_0000;
-/** Its fraction, in 32 bits. */
-const GOLDEN_RATIO = 0x9e37_79b1;
 const FIRST_BITS = 4;
 /** A table of up to 2¹² buckets stays in the processor's cache. */
 const CACHED_BITS = 12;
@@ -27,8 +25,6 @@ let rowWords = new Int32Array(0);
 /** Their hashes, and where the search for each of them begins. */
 const rowHashes = new Int32Array(LOOK_UP_ROWS);
 const rowBuckets = new Int32Array(LOOK_UP_ROWS);
-const single = new Float64Array(1);
-const singleWords = new Int32Array(single.buffer);
 /** Receives what is read only to bring it into the cache. */
 const fetched = new Int32Array(LOOK_UP_ROWS);
 
@@ -81,7 +77,7 @@ export class CodeTable {
     return this.#count + extra > this.#capacity ? this.#buckets.byteLength : 0;
   }
 
-  /** Adds an entry of one code, which `lookUp` does not find. */
+  /** Adds an entry of one code without a bucket, for a caller that finds it in another way. */
   append(code: number): number {
     const entry = this.#count++;
     if (entry >= this.#codes.length) this.#codes = grown(this.#codes, this.#count, 0);
@@ -105,8 +101,7 @@ export class CodeTable {
       return this.#probeDense(columns[0]!, count, into, at, adds);
     this.#reserve(this.#count + (adds ? count : 1));
     for (let k = 0; k < width; k++) packCodes(columns[k]!, count, k, width);
-    if (width === 1) findSingleBuckets(count, this.#bits);
-    else findBuckets(count, width, this.#bits, this.#stride);
+    findBuckets(count, width, this.#bits, this.#stride);
     if (this.#bits > CACHED_BITS) fetchBuckets(this.#buckets, count);
     if (width === 1) this.#probeSingles(count, into, at, adds);
     else if (width === 2) this.#probePairs(count, into, at, adds);
@@ -269,10 +264,7 @@ export class CodeTable {
 
   #hashOfBucket(buckets: Int32Array, bucket: number): number {
     if (this.#width > CODES_IN_BUCKET) return buckets[bucket + 1]!;
-    if (this.#width > 1) return hashWords(buckets, bucket + 1, bucket + this.#stride);
-    singleWords[0] = buckets[bucket + 1]!;
-    singleWords[1] = buckets[bucket + 2]!;
-    return hashSingle(single[0]!, singleWords, 0);
+    return hashWords(buckets, bucket + 1, bucket + this.#stride);
   }
 }
 
@@ -299,22 +291,6 @@ function packCodes(codes: Float64Array, count: number, k: number, width: number)
   }
 }
 
-function findSingleBuckets(count: number, bits: number): void {
-  const keys = rowKeys;
-  const words = rowWords;
-  const shift = 32 - bits;
-  for (let i = 0; i < count; i++)
-    rowBuckets[i] = Math.imul(hashSingle(keys[i]!, words, 2 * i) >>> shift, 3);
-}
-
-/**
- * The hash of a code whose words are at `at`. Multiples of the golden ratio spread a range of integers,
- * such as ids, so evenly that they hardly collide.
- */
-function hashSingle(code: number, words: Int32Array, at: number): number {
-  return (code | 0) === code ? Math.imul(code, GOLDEN_RATIO) : hashWords(words, at, at + 2);
-}
-
 function findBuckets(count: number, width: number, bits: number, stride: number): void {
   const words = rowWords;
   const shift = 32 - bits;
@@ -337,7 +313,7 @@ function hashWords(words: Int32Array, from: number, to: number): number {
     // A small integer has only high bits, which a multiplication does not carry downwards.
     const high = words[at + 1]!;
     const pair = words[at]! ^ Math.imul(high ^ (high >>> 16), 0x85ebca6b);
-    hash = Math.imul((hash + pair) | 0, GOLDEN_RATIO);
+    hash = Math.imul((hash + pair) | 0, 0x9e3779b1);
     hash ^= hash >>> 15;
   }
   return Math.imul(hash, 0x2c1b3c6d);
