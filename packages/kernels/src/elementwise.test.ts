@@ -94,8 +94,13 @@ test('blends', () => {
   check(blend, (condition, a, b) => (condition === 0 || Number.isNaN(condition) ? b : a));
 });
 
-test('a sum with NaN has the bits of a dense one with zeros in their place', () => {
-  const ranges = fc.record({ from: fc.nat(3), to: fc.constantFrom(3, 40, 301, CHUNK_VALUES) });
+test('few values with NaN are added in their order', () => {
+  const values = Float64Array.of(2 ** 63, -(2 ** 63), NaN, 5000, 1);
+  expect(sumKnown(values, 0, values.length)).toEqual({ sum: 5001, count: 4 });
+});
+
+test('a long sum with NaN has the bits of a dense one with zeros in their place', () => {
+  const ranges = fc.record({ from: fc.nat(3), to: fc.constantFrom(67, 301, CHUNK_VALUES) });
   fc.assert(
     fc.property(vector, ranges, (data, { from, to }) => {
       const zeros = data.map((value) => (Number.isNaN(value) ? 0 : value));

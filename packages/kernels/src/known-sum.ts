@@ -12,11 +12,12 @@ const result: KnownSum = { sum: NaN, count: 0 };
 
 /**
  * Sums and counts those of the rows `[from, to)` that are not NaN. The kernel and the plain loop both
- * add in the order of `sumDense`. The returned object is reused.
+ * add in the order of `sumDense`. Few rows are added one after another, so that a large value and the
+ * opposite one beside it cancel before the others are added. The returned object is reused.
  */
 export function sumKnown(data: Float64Array, from: number, to: number): Readonly<KnownSum> {
   const rows = to - from;
-  const fours = to - (rows & 3);
+  const fours = rows < MIN_STAGED_ROWS ? from : to - (rows & 3);
   const own = rows < MIN_STAGED_ROWS || rows > CHUNK_VALUES ? undefined : runningInstance();
   let a = 0;
   let b = 0;

@@ -276,7 +276,7 @@ export const MIN_SPILL_BYTES = new Threshold(4 * MIB, 0, Infinity);
 
 /** The states of an aggregate. */
 export const SHARE_OF_SLOTS = new Threshold(3 / 4, TINY_SHARE, 1);
-/** States that wait in partitions. The merge of one partition needs the rest. */
+/** States that wait in partitions. The operators that make and merge them need the rest. */
 export const SHARE_OF_PARTITIONED_STATES = new Threshold(1 / 2, TINY_SHARE, 1);
 /** Ordered states, before they are turned into results. */
 export const SHARE_OF_ORDERED_SLOTS = new Threshold(1 / 8, TINY_SHARE, 1);

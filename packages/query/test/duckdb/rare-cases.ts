@@ -106,6 +106,13 @@ export const RARE_CASES: readonly FixedCase[] = [
     ),
     onlyFor: 'SHARE_OF_SMALL_PARTITION',
   },
+  ...['MIN_PARTITIONED_SLOTS', 'SHARE_OF_PARTITIONED_STATES'].map((onlyFor) => ({
+    ...fixed(
+      ['int', 'int'],
+      'select count(*), max(n) from (select count(*) n from sl a, nb b group by a.ts, a.tbname, b.ts)',
+    ),
+    onlyFor,
+  })),
   inPostgres(fixed(['int'], 'select count(*) from (select ts - w from sd group by 1) t')),
   inPostgres(
     fixed(['int'], `select count(*) from (select ${MONTHS})`, `select count(*) from ${MONTHS}`),

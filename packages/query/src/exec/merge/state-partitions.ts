@@ -15,7 +15,7 @@ import {
 import { asNumbers } from '../../functions/ranges.ts';
 import { hashBytes, viewOf } from '../../functions/hashing/byte-words.ts';
 import { concatRuns, takeBatch } from '../../operators/vectors.ts';
-import { SHARE_OF_PARTITIONED_STATES } from '../../tuning/thresholds.ts';
+import { MIN_SPILL_BYTES, SHARE_OF_PARTITIONED_STATES } from '../../tuning/thresholds.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 
 const PARTITION_BITS = 5;
@@ -77,8 +77,7 @@ export class StatePartitions {
     const size = batchBytes(batch);
     this.#held.push({ batch, starts, rowBytes: size / batch.rows });
     const bytes = this.#claim.bytes + size + starts.byteLength;
-    const maxBytes = this.#host.memory.budgetBytes * SHARE_OF_PARTITIONED_STATES.value;
-    if (bytes <= maxBytes && this.#claim.trySet(bytes)) return;
+    if (bytes <= this.#maxBytes && this.#claim.trySet(bytes)) return;
     // Without a disk, the states stay in memory for as long as the query may have it.
     if (this.#host.newFile === undefined) this.#claim.set(bytes);
     else await this.#spill(this.#host.newFile);
@@ -105,6 +104,13 @@ export class StatePartitions {
     this.#file = undefined;
     this.#held = [];
     this.#claim.set(0);
+  }
+
+  get #maxBytes(): number {
+    const { budgetBytes } = this.#host.memory;
+    const bytes = budgetBytes * SHARE_OF_PARTITIONED_STATES.value;
+    // The operator below cannot spill within a batch, which may need most of a small budget.
+    return budgetBytes < MIN_SPILL_BYTES.value ? bytes / 2 : bytes;
   }
 
   async #spill(newFile: () => ScratchFile): Promise<void> {
