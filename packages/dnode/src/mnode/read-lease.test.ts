@@ -68,6 +68,17 @@ test('a lease that its recall has overtaken serves only the select that asked', 
   expect([served, sent.length]).toEqual([['first', 'second', 'third'], 0]);
 });
 
+test('a new leader answers the confirmation that it sent as a follower', async () => {
+  const { lease, respond } = holder();
+  const served = [];
+  void lease.confirm().then(() => served.push('select'));
+  lease.setLocal({ hasLease: false, awaitLease: async () => {}, onOutdated: () => () => {} });
+  // The last leader redirects the request to this dnode, whose handler confirms before it responds.
+  void lease.confirm().then(() => respond());
+  await yieldToEventLoop();
+  expect(served).toEqual(['select']);
+});
+
 test('a silent dnode is waited for once, also by a leader that has granted it nothing', async () => {
   const { isRecallingAfter, change } = leader();
   expect(await isRecallingAfter(READ_LEASE_MS)).toBe(true);

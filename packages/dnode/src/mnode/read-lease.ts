@@ -79,6 +79,8 @@ export class ReadLease implements CatalogFreshness {
   /** Follows the local leader, or with undefined a remote one. */
   setLocal(mnode: Mnode | undefined): void {
     this.#local = mnode;
+    // A request under way may be redirected to this dnode, whose handler must not wait for it.
+    this.#round = undefined;
     this.#stopListening?.();
     this.#stopListening = mnode?.onOutdated((changes) => this.#onLocalChange(changes));
     if (mnode !== undefined && mnode.featureLevel >= Level.readLeases) this.#assumeLeases(mnode);
