@@ -305,12 +305,12 @@ export function takesBlocksInAnyOrder(definition: FunctionDefinition): boolean {
   return ignoresOrder(definition) || order === 'oldest' || order === 'newest';
 }
 
-/** Arrays below this length grow fourfold, since the allocation costs more than the space. */
+/** Arrays grow fourfold up to this length, since the allocation costs more than the space. */
 const SHORT = 1024;
 
 /** The new length of an array that must grow to at least `slots`. */
 export function grownLength(length: number, slots: number): number {
-  const least = Math.max(slots, length * (length < SHORT ? 4 : 2), 16);
+  const least = Math.max(slots, length < SHORT ? Math.min(4 * length, SHORT) : 2 * length, 16);
   // Long arrays have few different lengths, so that an `ArrayArena` can reuse them.
   return least <= SHORT ? least : 2 ** Math.ceil(Math.log2(least));
 }
