@@ -1,11 +1,12 @@
 /** The WAL archive, and restores to a point in time. */
 import { renameSync } from 'node:fs';
-import { startCluster, type LocalDnode } from '@tdnode/testcluster';
+import { moment, startCluster, type LocalDnode } from '@tdnode/testcluster';
 import {
   until,
   refusal,
   sql,
   expectEqualReplicas,
+  FastClock,
   MeterLoad,
   contentsOf,
   createMeters,
@@ -20,6 +21,24 @@ import {
   instant,
   newTarget,
 } from './backup-setup.ts';
+
+/** After `stall`, it shows the same millisecond until something sleeps. Its timers keep running. */
+class StallingClock extends FastClock {
+  #stalledAt: number | undefined;
+
+  override now(): number {
+    return this.#stalledAt ?? super.now();
+  }
+
+  override sleep(ms: number, signal?: AbortSignal): Promise<void> {
+    this.#stalledAt = undefined;
+    return super.sleep(ms, signal);
+  }
+
+  stall(): void {
+    this.#stalledAt = this.now();
+  }
+}
 
 test('a widened column is split, and restored to a time before and after', async () => {
   const { first } = await clusterWith(1, newTarget(), ARCHIVING);
@@ -122,6 +141,24 @@ test('a backup under load has every write that was acknowledged before it', asyn
   await sql(first, "restore database d as latest until 'latest'");
   expect(await contentsOf(first, 'latest')).toEqual(await contentsOf(first, 'd'));
   await expectEqualReplicas(first, 'latest');
+});
+
+test.for([
+  ['the restore', []],
+  ['the drop', ['drop database d']],
+] as const)("'latest' has a write from the same millisecond as %s", async ([, statements]) => {
+  const stalling = new StallingClock();
+  const settings = { backupTarget: `file://${newTarget()}`, ...ARCHIVING };
+  const { first } = await startCluster({ clock: stalling, settings });
+  await sql(first, 'create database d');
+  await sql(first, 'create table d.t (ts timestamp, v int)');
+  await sql(first, 'backup database d');
+  await moment(stalling);
+  stalling.stall();
+  await sql(first, 'insert into d.t values (now, 1)');
+  for (const text of statements) await sql(first, text);
+  await sql(first, "restore database d as e until 'latest'");
+  expect(await sql(first, 'select v from e.t')).toEqual([[1]]);
 });
 
 test('a dnode without backup settings keeps its WAL for the archive, also across a restart', async () => {

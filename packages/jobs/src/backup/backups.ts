@@ -33,6 +33,8 @@ import { takeBackup } from './take-backup.ts';
 const RETRY_MS = 30_000;
 /** How long a drop or a rename waits for the archive. */
 export const ARCHIVE_WAIT_MS = 10_000;
+/** After this wait, the clock shows a later millisecond, even if the timer fires a little early. */
+const NEXT_MILLISECOND_MS = 5;
 
 /** What the target contains for this cluster. */
 interface TargetContents {
@@ -115,6 +117,8 @@ export class Backups {
   async archiveNow(db: string, kind: StepKind): Promise<void> {
     if (this.#context.config.backup.walIntervalMs === 0 || !stateOf(this.#context).dbs.has(db))
       return;
+    // A step covers only the milliseconds before its own, and this one may have acknowledged writes.
+    await this.#context.clock.sleep(NEXT_MILLISECOND_MS);
     // If the target cannot be listed, `tick` logs that.
     const archived = this.#load().then(({ archives }) => archives?.step(db, kind));
     await waitBriefly(this.#context.clock, archived);
