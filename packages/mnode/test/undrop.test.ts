@@ -10,6 +10,7 @@ import {
 } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 
+const DAY_MS = 86_400_000;
 const SMALL_VGROUPS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 2 };
 
 const shared = await startDnode(SMALL_VGROUPS);
@@ -19,10 +20,14 @@ async function fill(dnode: LocalDnode, db: string, options = ''): Promise<Record
   await sql(dnode, `create database ${db} ${options}`);
   await createMeters(dnode, db, 6);
   await sql(dnode, `create table ${db}.notes (ts timestamp, text binary(20))`);
-  for (const age of ['now - 2d', 'now - 1d']) {
+  for (const days of [2, 1]) {
+    const time = Date.now() - days * DAY_MS;
     await sql(dnode, `flush database ${db}`);
-    for (let i = 0; i < 6; i++) await sql(dnode, `insert into ${db}.t${i} values (${age}, ${i})`);
-    await sql(dnode, `insert into ${db}.notes values (${age}, '${age}')`);
+    for (let i = 0; i < 6; i++) {
+      // Each table gets a time of its own: among rows of one time, `last` may return any.
+      await sql(dnode, `insert into ${db}.t${i} values (${time + i}, ${i})`);
+    }
+    await sql(dnode, `insert into ${db}.notes values (${time}, '${days} days old')`);
   }
   return contentsOf(dnode, db);
 }
