@@ -6,7 +6,7 @@
  *   4  u32  bytes of the decoded values
  *   8  the prefixes and the lengths of the suffixes (`lengths.ts`), and the suffixes; padded to 8
  */
-import type { StrVector, Vector } from '@tdnode/common';
+import { copyBytes, type StrVector, type Vector } from '@tdnode/common';
 import { joinPrefixes } from '@tdnode/kernels';
 import { align8, type AlignedBytes } from './aligned-bytes.ts';
 import { UnknownEncoding } from './column-format.ts';
@@ -23,8 +23,6 @@ const HEADER_BYTES = 8;
 /** A dictionary within both limits is short: it is likely to be the same in the next block. */
 const SHORT_VALUES = 512;
 const SHORT_BYTES = 32 * 1024;
-/** Up to this length, a loop over the bytes is faster than a call that copies them. */
-const SHORT_SUFFIX_BYTES = 48;
 
 /** The values of a dictionary. With `hasNull`, NULL follows them as one more. */
 export interface DictionaryShape {
@@ -74,8 +72,7 @@ export function appendFrontCoded(
   for (let i = 0; i < count; i++) {
     const from = starts[order[i]!]! + prefixes[i]!;
     const length = ends[order[i]!]! - from;
-    if (length > SHORT_SUFFIX_BYTES) target.set(bytes.subarray(from, from + length), at);
-    else for (let k = 0; k < length; k++) target[at + k] = bytes[from + k]!;
+    copyBytes(bytes, from, length, target, at);
     at += length;
   }
   out.size = at;
