@@ -394,3 +394,21 @@ export { Input, type Intake } from './input/input.ts';
 export { InputClaim } from './input/input-claim.ts';
 export { isSameValue } from './block/same-value.ts';
 export { inPieces } from './in-pieces.ts';
+export {
+  MAX_LOAD_BYTES,
+  type FileCache,
+  type FileRange,
+  type WantedRange,
+} from './prefetch/file-cache.ts';
+export { LoadQueue, type ReadPriority } from './prefetch/load-queue.ts';
+export { NodeFileCache, loadsPerEngine } from './prefetch/node-file-cache.ts';
+export { observedRead, type ObservedFile } from './prefetch/observed-read.ts';
+export {
+  ColdRestart,
+  Prefetcher,
+  coldPrefetcher,
+  currentPrefetcher,
+  isDiskWaitDue,
+  type DiskReads,
+} from './prefetch/prefetcher.ts';
+export { SequentialPrefetch } from './prefetch/sequential-prefetch.ts';

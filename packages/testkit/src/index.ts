@@ -1,6 +1,7 @@
 export { MemoryFileSystem } from './fs/memory-file-system.ts';
 export { CrashError, FaultyFileSystem } from './fs/faulty-file-system.ts';
 export type { Fault, FileOperation } from './fs/faulty-file-system.ts';
+export { SlowDisk, type SlowDiskOptions } from './fs/slow-disk.ts';
 export { runScript } from './datadriven.ts';
 export type { ScriptCommand } from './datadriven.ts';
 export { pageDump } from './page-dump.ts';

@@ -29,6 +29,10 @@ export class FairQueue<User, Item> {
     if (at >= 0) list.splice(at, 1);
     if (list.length === 0) this.#lists.delete(user);
   }
+
+  removeAll(user: User): void {
+    this.#lists.delete(user);
+  }
 }
 
 /**

@@ -32,7 +32,16 @@ export interface DiskStatus extends DiskFigures {
   readonly syncs: number;
   /** The total duration of `syncs`. */
   readonly syncMs: number;
+  /** The engines' reads that have missed the system's cache, their bytes and their total duration. */
+  readonly reads: number;
+  readonly readBytes: number;
+  readonly readMs: number;
+  /** For how long each kind of work could not go on because of such reads. */
+  readonly readWaitMs: Readonly<Record<ReadWaiter, number>>;
 }
+
+/** A query or a background job waits by itself. When an engine's thread waits, so does all its work. */
+export type ReadWaiter = 'query' | 'background' | 'thread';
 
 /** A `DiskHealth` in a form that can be passed to another thread. */
 export interface SharedDisk {
@@ -44,15 +53,26 @@ export interface SharedDisk {
   readonly reserve: DiskReserve | undefined;
 }
 
-/** Indexes of the 32-bit cells. One cell per thread follows them; see `markCall`. */
+/** Indexes of the 32-bit cells. Two cells per thread follow them; see `markCall` and `markLoad`. */
 const Cell = { state: 0, firstThread: 1 } as const;
 /** Indexes of the 64-bit counters, to which all threads add. */
-const Counter = { errors: 0, syncs: 1, syncMicros: 2 } as const;
+const Counter = {
+  errors: 0,
+  syncs: 1,
+  syncMicros: 2,
+  reads: 3,
+  readBytes: 4,
+  readMicros: 5,
+  queryWaitMicros: 6,
+  backgroundWaitMicros: 7,
+  threadWaitMicros: 8,
+} as const;
 /** Indexes of the doubles. Only the watchdog writes them, except for `freeBytes`. */
 const Figure = { totalBytes: 0, freeBytes: 1, device: 2, probeMs: 3, stuckMs: 4 } as const;
 
 const COUNTERS = Object.keys(Counter).length;
 const FIGURES = Object.keys(Figure).length;
+const CELLS_PER_THREAD = 2;
 const REASON_BYTES = 256;
 const FIGURES_AT = COUNTERS * BigInt64Array.BYTES_PER_ELEMENT;
 const REASON_AT = FIGURES_AT + FIGURES * Float64Array.BYTES_PER_ELEMENT;
@@ -78,7 +98,8 @@ export class DiskHealth {
     parts: Partial<Pick<SharedDisk, 'ledger' | 'reserve'>> = {},
   ): DiskHealth {
     const { ledger = DiskLedger.allocate(threads), reserve } = parts;
-    const cellBytes = (Cell.firstThread + threads) * Int32Array.BYTES_PER_ELEMENT;
+    const cellBytes =
+      (Cell.firstThread + threads * CELLS_PER_THREAD) * Int32Array.BYTES_PER_ELEMENT;
     const buffer = new SharedArrayBuffer(CELLS_AT + cellBytes);
     return new DiskHealth({ folder, buffer, ledger, reserve });
   }
@@ -128,6 +149,14 @@ export class DiskHealth {
       errors: count(Counter.errors),
       syncs: count(Counter.syncs),
       syncMs: count(Counter.syncMicros) / 1000,
+      reads: count(Counter.reads),
+      readBytes: count(Counter.readBytes),
+      readMs: count(Counter.readMicros) / 1000,
+      readWaitMs: {
+        query: count(Counter.queryWaitMicros) / 1000,
+        background: count(Counter.backgroundWaitMicros) / 1000,
+        thread: count(Counter.threadWaitMicros) / 1000,
+      },
     };
   }
 
@@ -159,15 +188,34 @@ export class DiskHealth {
 
   countSync(durationMs: number): void {
     Atomics.add(this.#counters, Counter.syncs, 1n);
-    Atomics.add(this.#counters, Counter.syncMicros, BigInt(Math.round(durationMs * 1000)));
+    this.#addMicros(Counter.syncMicros, durationMs);
+  }
+
+  countRead(bytes: number, durationMs: number): void {
+    Atomics.add(this.#counters, Counter.reads, 1n);
+    Atomics.add(this.#counters, Counter.readBytes, BigInt(bytes));
+    this.#addMicros(Counter.readMicros, durationMs);
+  }
+
+  countReadWait(waiter: ReadWaiter, durationMs: number): void {
+    this.#addMicros(Counter[`${waiter}WaitMicros`], durationMs);
+  }
+
+  #addMicros(counter: number, durationMs: number): void {
+    Atomics.add(this.#counters, counter, BigInt(Math.round(durationMs * 1000)));
   }
 
   /** Publishes the number of the blocking call that a thread begins, or 0 when it has returned. */
   markCall(thread: number, call: number): void {
-    Atomics.store(this.#cells, Cell.firstThread + thread, call);
+    Atomics.store(this.#cells, Cell.firstThread + thread * CELLS_PER_THREAD, call);
   }
 
-  /** Each thread's last `markCall`. */
+  /** Publishes the number of a thread's oldest load that is in progress, or 0 if it has none. */
+  markLoad(thread: number, load: number): void {
+    Atomics.store(this.#cells, Cell.firstThread + thread * CELLS_PER_THREAD + 1, load);
+  }
+
+  /** Each thread's last `markCall` and `markLoad`. */
   get calls(): readonly number[] {
     return Array.from(this.#cells.subarray(Cell.firstThread));
   }

@@ -85,8 +85,9 @@ class DiskCalls {
       },
       totalBytes: () => health.totalBytes,
     });
-    // A crashed predecessor of this thread may have left its mark and its reservations.
+    // A crashed predecessor of this thread may have left its marks and its reservations.
     health.markCall(thread, 0);
+    health.markLoad(thread, 0);
     health.ledger.clear(thread);
   }
 

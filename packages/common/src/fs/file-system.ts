@@ -1,5 +1,6 @@
 import type { DiskAccount } from '../disks/disk-account.ts';
 import type { DiskHealth } from '../disks/disk-health.ts';
+import type { LoadQueue } from '../prefetch/load-queue.ts';
 
 /**
  * An open file of a `FileSystem`. A write either stores all bytes or throws, and after a throw the
@@ -70,4 +71,6 @@ export interface FileSystem {
   diskOf?(path: string): DiskHealth | undefined;
   /** That disk's account. Callers use `diskAccountOf`. */
   accountOf?(path: string): DiskAccount | undefined;
+  /** Brings files into the system's cache, for a `Prefetcher`. If absent, reads wait for the disk. */
+  readonly loads?: LoadQueue;
 }

@@ -2,6 +2,7 @@ import {
   CorruptionError,
   isMissingFile,
   isUnreadable,
+  observedRead,
   systemCodeOf,
   type FileHandle,
   type FileSystem,
@@ -79,7 +80,10 @@ export class SegmentFile implements IndexedFile, SegmentBytes, ReopenableFile {
   /** Throws CorruptionError for a missing file or an unreadable sector. */
   read(into: Uint8Array, position: number): number {
     try {
-      return this.#open().read(into, position);
+      const handle = this.#open();
+      const { loads } = this.#fs;
+      if (loads === undefined) return handle.read(into, position);
+      return observedRead({ path: this.path, handle, loads }, into, position);
     } catch (error) {
       throw asCorruption(error, this.path, position);
     }

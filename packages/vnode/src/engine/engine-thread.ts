@@ -11,10 +11,13 @@ import {
 } from 'node:worker_threads';
 import {
   DiskHealth,
+  LoadQueue,
   MAIN_DISK_THREAD,
+  NodeFileCache,
   assert,
   collectWhenIdle,
   collectWhenTight,
+  loadsPerEngine,
   youngCollector,
   nodeFileSystem,
   systemClock,
@@ -68,7 +71,16 @@ const scheduler: Scheduler = {
 };
 
 const disks = data.disks.map((shared) => new DiskHealth(shared));
-const fs = watchedFileSystem(nodeFileSystem, disks, MAIN_DISK_THREAD + 1 + data.index);
+const thread = MAIN_DISK_THREAD + 1 + data.index;
+const files = watchedFileSystem(nodeFileSystem, disks, thread);
+const loads = new LoadQueue({
+  cache: new NodeFileCache(),
+  clock: systemClock,
+  soon: scheduler.soon,
+  slots: loadsPerEngine(data.count),
+  disks: { of: (path) => files.diskOf?.(path), thread },
+});
+const fs = { ...files, loads };
 const services = engineServicesOf(data, { fs, clock: systemClock, scheduler }, logger);
 const router = new ResponseRouter(post);
 const links = new EngineLinks({

@@ -1,0 +1,84 @@
+/** The system calls for Linux's cache of files, which Node.js does not offer. They need koffi. */
+import { fstatSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import type Koffi from 'koffi';
+
+const PROT_READ = 1;
+const MAP_SHARED = 1;
+const MAP_FAILED = -1;
+/** The bit in `mincore`'s byte for a page that says whether it is cached. */
+const RESIDENT = 1;
+
+/** The values of `posix_fadvise`. */
+export const Advice = { random: 1, dontNeed: 4 } as const;
+
+/** Bytes `[from, to)` of a file. */
+export interface Span {
+  readonly from: number;
+  readonly to: number;
+}
+
+type Address = number | bigint;
+
+/** Asks which pages of a file are cached, and advises the kernel. No call waits for a disk. */
+export class CacheCalls {
+  readonly advise: (descriptor: number, position: number, length: number, advice: number) => number;
+  readonly #mmap: (...parameters: number[]) => Address;
+  readonly #munmap: (address: Address, length: number) => number;
+  readonly #mincore: (address: Address, length: number, pages: Uint8Array) => number;
+  readonly #pageBytes: number;
+  #isTruthful: boolean | undefined;
+
+  private constructor(koffi: typeof Koffi) {
+    const libc = koffi.load(null);
+    this.advise = libc.func('int posix_fadvise(int, int64_t, int64_t, int)');
+    this.#mmap = libc.func('intptr_t mmap(intptr_t, size_t, int, int, int, int64_t)');
+    this.#munmap = libc.func('int munmap(intptr_t, size_t)');
+    this.#mincore = libc.func('int mincore(intptr_t, size_t, _Out_ uint8_t *)');
+    this.#pageBytes = libc.func('int getpagesize()')() as number;
+  }
+
+  /** Undefined on other systems than 64-bit Linux, and without koffi's binary. */
+  static open(): CacheCalls | undefined {
+    if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch)) return undefined;
+    try {
+      return new CacheCalls(createRequire(import.meta.url)('koffi') as typeof Koffi);
+    } catch {
+      // Files are then loaded without asking what is cached. The server warns of koffi at startup.
+      return undefined;
+    }
+  }
+
+  /** The parts of a span that are not cached, or undefined if the kernel does not tell. */
+  missingSpans(descriptor: number, span: Span): Span[] | undefined {
+    this.#isTruthful ??= this.#testTruth(descriptor);
+    return this.#isTruthful === true ? this.#askKernel(descriptor, span) : undefined;
+  }
+
+  /** Some sandboxes call every page cached, even one beyond the end of the file. */
+  #testTruth(descriptor: number): boolean | undefined {
+    const from = 2 * fstatSync(descriptor).size + 2 ** 30;
+    const missing = this.#askKernel(descriptor, { from, to: from + 1 });
+    return missing && missing.length > 0;
+  }
+
+  #askKernel(descriptor: number, { from, to }: Span): Span[] | undefined {
+    const pageBytes = this.#pageBytes;
+    const start = from - (from % pageBytes);
+    const pages = new Uint8Array(Math.ceil((to - start) / pageBytes));
+    const address = this.#mmap(0, to - start, PROT_READ, MAP_SHARED, descriptor, start);
+    if (address === MAP_FAILED) return undefined;
+    const hasFailed = this.#mincore(address, to - start, pages) !== 0;
+    this.#munmap(address, to - start);
+    if (hasFailed) return undefined;
+
+    const missing: Span[] = [];
+    for (let page = 0; page < pages.length; page++) {
+      const first = page;
+      while (page < pages.length && (pages[page]! & RESIDENT) === 0) page++;
+      if (page > first)
+        missing.push({ from: start + first * pageBytes, to: start + page * pageBytes });
+    }
+    return missing;
+  }
+}

@@ -1,0 +1,220 @@
+/**
+ * Lets synchronous code read files without waiting for a disk. The code asks for its bytes ahead,
+ * and yields; its driver resumes it when they are in the system's cache. See
+ * docs/internals/decisions/0016-cold-reads.md.
+ */
+import { MAX_LOAD_BYTES, type FileRange, type WantedRange } from './file-cache.ts';
+import { diskBytesOf, type LoadQueue, type ReadPriority } from './load-queue.ts';
+
+/** The bytes that all readers of a thread ask for at a time, and the limits for one of them. */
+const THREAD_ROUND_BYTES = 64 << 20;
+const MAX_ROUND_BYTES = 16 << 20;
+const MIN_ROUND_BYTES = 256 << 10;
+/** After this many of its reads were found cached, a query's further reads are not checked. */
+const CHECKED_READS = 32;
+
+/** Thrown by a read that has missed the cache, if the driver has offered to start the work again. */
+export class ColdRestart extends Error {}
+
+/** What a query or a job has taken from disks. */
+export interface DiskReads {
+  readonly diskBytes: number;
+  /** The time in which it could not go on for lack of those bytes. */
+  readonly diskWaitMs: number;
+}
+
+let current: Prefetcher | undefined;
+
+/** The prefetcher of the work that is running. */
+export function currentPrefetcher(): Prefetcher | undefined {
+  return current;
+}
+
+/** The same, if that work should ask for its bytes ahead. */
+export function coldPrefetcher(): Prefetcher | undefined {
+  return current?.isCold === true ? current : undefined;
+}
+
+/** Whether the running work should yield now, because its next read would wait for a disk. */
+export function isDiskWaitDue(): boolean {
+  return current !== undefined && current.mustYield;
+}
+
+/**
+ * The loads of one query or job. Its driver runs each step between `enter` and `leave`, and uses
+ * `whenReady` while it `isWaiting`. Work that ignores a wait is still correct, but blocks its thread.
+ */
+export class Prefetcher implements DiskReads {
+  readonly priority: ReadPriority;
+  diskBytes = 0;
+  diskWaitMs = 0;
+  /** The reads that were not cached although the work had not waited for them. */
+  misses = 0;
+  /** Set by a driver that handles `ColdRestart`. */
+  mayRestart = false;
+  readonly #queue: LoadQueue;
+  #isCold = false;
+  #hasMissedInStep = false;
+  #cachedReads = 0;
+  /** The calls of `load` that are not done. */
+  #loading = 0;
+  #awaited: (() => boolean)[] = [];
+  #onReady: (() => void) | undefined;
+  #lastPath: string | undefined;
+  #isClosed = false;
+  #outer: Prefetcher | undefined;
+
+  /** A query expects cached data until it misses. A background job asks ahead from its start. */
+  constructor(queue: LoadQueue, priority: ReadPriority) {
+    this.#queue = queue;
+    this.priority = priority;
+    if (priority === 'background') this.turnCold();
+  }
+
+  /** Whether the work asks for its bytes ahead. */
+  get isCold(): boolean {
+    return this.#isCold;
+  }
+
+  get isWaiting(): boolean {
+    return this.#awaited.length > 0;
+  }
+
+  get mustYield(): boolean {
+    return this.#hasMissedInStep || this.isWaiting;
+  }
+
+  /** Whether a read should first ask if its bytes are cached, while the thread is wary. */
+  get checksReads(): boolean {
+    return !this.#isCold && this.#cachedReads < CHECKED_READS;
+  }
+
+  /** The most bytes to ask for at a time. Many readers take less, so that nothing is evicted unread. */
+  get roundBytes(): number {
+    const share = THREAD_ROUND_BYTES / Math.max(1, this.#queue.coldReaders);
+    return Math.max(MIN_ROUND_BYTES, Math.min(MAX_ROUND_BYTES, Math.floor(share)));
+  }
+
+  /** Makes this the prefetcher of the running work. */
+  enter(): void {
+    this.#outer = current;
+    this.#hasMissedInStep = false;
+    setCurrent(this);
+  }
+
+  leave(): void {
+    setCurrent(this.#outer);
+  }
+
+  turnCold(): void {
+    if (this.#isCold || this.#isClosed) return;
+    this.#isCold = true;
+    this.#queue.coldReaders++;
+  }
+
+  noteCachedRead(): void {
+    this.#cachedReads++;
+  }
+
+  /** Turns cold, and ends the work's step. Throws ColdRestart if that is the first miss and the driver allows it. */
+  noteMiss(bytes: number, waitedMs: number): void {
+    const restarts = this.mayRestart && !this.#isCold;
+    this.turnCold();
+    this.misses++;
+    this.#hasMissedInStep = true;
+    this.diskBytes += bytes;
+    this.diskWaitMs += waitedMs;
+    if (restarts) throw new ColdRestart();
+  }
+
+  /**
+   * Brings ranges into the cache. `done` is always called from the event loop, unless the prefetcher
+   * is closed by then. It gets the parts that are known to have come from a disk.
+   */
+  load(ranges: readonly WantedRange[], done: (loaded: FileRange[]) => void): void {
+    if (this.#isClosed) return;
+    const { cache } = this.#queue;
+    const requests = ranges
+      .flatMap(requestsOf)
+      .filter((range) => range.isUnopened === true || cache.has(range) !== true);
+    const loaded: FileRange[] = [];
+    const finish = (): void => {
+      if (this.#isClosed) return;
+      this.#loading--;
+      done(loaded);
+      this.#reviewWaits();
+    };
+    this.#loading++;
+    if (requests.length === 0) return this.#queue.soon(finish);
+
+    let left = requests.length;
+    for (const range of requests) {
+      const onLoaded = (missing: readonly FileRange[] | undefined): void => {
+        this.diskBytes += diskBytesOf(range, missing);
+        loaded.push(...(missing ?? []));
+        if (--left === 0) finish();
+      };
+      this.#lastPath = range.path;
+      this.#queue.add({ owner: this, range, done: onLoaded });
+    }
+  }
+
+  /** Takes loaded bytes out of the cache again, so that they displace nothing that queries use. */
+  evict(range: FileRange): void {
+    this.#queue.cache.evict(range);
+  }
+
+  /** Asks the driver not to resume the work before `hasArrived` is true, or nothing is being loaded. */
+  waitFor(hasArrived: () => boolean): void {
+    if (this.#loading > 0 && !hasArrived()) this.#awaited.push(hasArrived);
+  }
+
+  /** Calls `onReady` once the work no longer `isWaiting`, which it must be now. `close` cancels the call. */
+  whenReady(onReady: () => void): void {
+    const { clock } = this.#queue;
+    const began = clock.monotonic();
+    this.#onReady = () => {
+      this.#countWait(clock.monotonic() - began);
+      onReady();
+    };
+  }
+
+  /** Drops the loads that have not started. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    if (!this.#isCold) return;
+    this.#queue.coldReaders--;
+    this.#queue.cancel(this);
+    this.#loading = 0;
+    this.#awaited = [];
+  }
+
+  #countWait(waitedMs: number): void {
+    // Without a request to a disk, the work has only waited for its turn in the event loop.
+    if (this.#lastPath === undefined) return;
+    this.diskWaitMs += waitedMs;
+    this.#queue.diskOf(this.#lastPath)?.countReadWait(this.priority, waitedMs);
+  }
+
+  #reviewWaits(): void {
+    this.#awaited = this.#loading === 0 ? [] : this.#awaited.filter((hasArrived) => !hasArrived());
+    const onReady = this.#onReady;
+    if (this.isWaiting || onReady === undefined || this.#isClosed) return;
+    this.#onReady = undefined;
+    onReady();
+  }
+}
+
+function setCurrent(prefetcher: Prefetcher | undefined): void {
+  current = prefetcher;
+}
+
+/** Cuts a range into requests of at most `MAX_LOAD_BYTES`. */
+function requestsOf(range: WantedRange): WantedRange[] {
+  const end = range.position + range.length;
+  const requests: WantedRange[] = [];
+  for (let position = range.position; position < end; position += MAX_LOAD_BYTES)
+    requests.push({ ...range, position, length: Math.min(MAX_LOAD_BYTES, end - position) });
+  return requests;
+}
