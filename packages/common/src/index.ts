@@ -68,6 +68,8 @@ export type {
   ColumnStats,
   LatestRows,
   RunBatch,
+  BlockSummary,
+  NeedsRows,
   ScanBlock,
   ValueRange,
 } from './block/scan-block.ts';
@@ -411,4 +413,9 @@ export {
   isDiskWaitDue,
   type DiskReads,
 } from './prefetch/prefetcher.ts';
+export {
+  prefetchedInGroups,
+  type Reach,
+  type TablePrefetch,
+} from './prefetch/prefetched-groups.ts';
 export { SequentialPrefetch } from './prefetch/sequential-prefetch.ts';

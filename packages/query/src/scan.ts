@@ -2,8 +2,11 @@ import type {
   Batch,
   BlockCursor,
   LatestRows,
+  NeedsRows,
+  Reach,
   RunBatch,
   SqlType,
+  TablePrefetch,
   TagValue,
   Vector,
 } from '@tdnode/common';
@@ -12,6 +15,7 @@ import type { FeedPosition, TimeRange } from '@tdnode/contracts';
 export type {
   BatchRuns,
   BlockCursor,
+  BlockSummary,
   ColumnStats,
   LatestRows,
   RunBatch,
@@ -54,6 +58,8 @@ export interface ScanSpec {
    * returned empty. If omitted, all columns are read in full.
    */
   readonly nullsOnly?: readonly boolean[] | undefined;
+  /** If omitted, every block is expected to be decoded. */
+  readonly needsRows?: NeedsRows | undefined;
   /** Whether the rows before the cut-off are returned too; see `Scan.retention`. */
   readonly readsExpired?: boolean;
 }
@@ -127,6 +133,11 @@ export interface Scan {
    */
   retention?(schemaUid: number): { readonly cutoff: number; readonly removedBefore: number };
   open(table: ScanTable, spec: ScanSpec): BlockCursor;
+  /**
+   * Begins to load from disk what cursors on these tables of one schema will read. The tids ascend.
+   * Undefined if there is nothing to load.
+   */
+  prefetch?(tids: Uint32Array, spec: ScanSpec, reach: Reach): TablePrefetch | undefined;
   /** Omitted by a scan that can only go table by table. */
   readonly sets?: TableSets | undefined;
   /**

@@ -1,5 +1,5 @@
 /** The `Scan` through which query fragments read a vnode's tables and store. */
-import type { SqlType, TagValue, Vector } from '@tdnode/common';
+import type { Reach, SqlType, TablePrefetch, TagValue, Vector } from '@tdnode/common';
 import type { FeedPosition, TimeSpan } from '@tdnode/contracts';
 import {
   TABLE_NAME,
@@ -147,6 +147,13 @@ export class VnodeScan implements Scan, TableSets {
     return this.#vnode.store.cursor(table.tid, typed);
   }
 
+  prefetch(tids: Uint32Array, spec: ScanSpec, reach: Reach): TablePrefetch | undefined {
+    const { meta, store } = this.#vnode;
+    const first = tids.find((tid) => meta.tables.has(tid));
+    const schema = first === undefined ? undefined : meta.schemaOf(first);
+    return schema && store.prefetch(tids, this.#typed(schema, spec), reach);
+  }
+
   changedSince(schemaUid: number, position: FeedPosition | undefined): TimeSpan[] | undefined {
     return this.#vnode.recentChanges.since(schemaUid, position);
   }
@@ -161,9 +168,17 @@ export class VnodeScan implements Scan, TableSets {
 
   /** Without a spread, whose results would each have a hidden class of their own. */
   #typed(schema: MetaSchema, spec: ScanSpec): CursorSpec {
-    const { colIds, to, descending, nullsOnly, readsExpired = false } = spec;
+    const { colIds, to, descending, nullsOnly, needsRows, readsExpired = false } = spec;
     const from = readsExpired ? spec.from : Math.max(spec.from, this.#cutoff(schema.uid));
-    return { colIds, types: this.#typesOf(schema, spec), from, to, descending, nullsOnly };
+    return {
+      colIds,
+      types: this.#typesOf(schema, spec),
+      from,
+      to,
+      descending,
+      nullsOnly,
+      needsRows,
+    };
   }
 
   /** Caches the last result, since a scan requests the same columns for every table. */

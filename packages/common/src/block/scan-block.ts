@@ -101,3 +101,12 @@ export interface LatestRows {
   /** Each value with its time, which is NaN for NULL. */
   readonly columns: readonly { readonly times: Float64Array; readonly values: Vector }[];
 }
+
+/** What is known of a block without reading it. */
+export type BlockSummary = Pick<ScanBlock, 'rows' | 'tsFirst' | 'tsLast' | 'stats'>;
+
+/**
+ * Guesses whether a reader will decode a block whose rows are all in its range. `isShared` says
+ * that several tables have rows in it. A scan loads from disk only the blocks that are needed.
+ */
+export type NeedsRows = (block: BlockSummary, isShared: boolean) => boolean;

@@ -50,10 +50,9 @@ export class Prefetcher implements DiskReads {
   diskWaitMs = 0;
   /** The reads that were not cached although the work had not waited for them. */
   misses = 0;
-  /** Set by a driver that handles `ColdRestart`. */
-  mayRestart = false;
   readonly #queue: LoadQueue;
   #isCold = false;
+  #mayRestart = false;
   #hasMissedInStep = false;
   #cachedReads = 0;
   /** The calls of `load` that are not done. */
@@ -95,8 +94,9 @@ export class Prefetcher implements DiskReads {
     return Math.max(MIN_ROUND_BYTES, Math.min(MAX_ROUND_BYTES, Math.floor(share)));
   }
 
-  /** Makes this the prefetcher of the running work. */
-  enter(): void {
+  /** Makes this the prefetcher of the running work. With `mayRestart`, the driver handles `ColdRestart`. */
+  enter(mayRestart = false): void {
+    this.#mayRestart = mayRestart;
     this.#outer = current;
     this.#hasMissedInStep = false;
     setCurrent(this);
@@ -118,7 +118,7 @@ export class Prefetcher implements DiskReads {
 
   /** Turns cold, and ends the work's step. Throws ColdRestart if that is the first miss and the driver allows it. */
   noteMiss(bytes: number, waitedMs: number): void {
-    const restarts = this.mayRestart && !this.#isCold;
+    const restarts = this.#mayRestart && !this.#isCold;
     this.turnCold();
     this.misses++;
     this.#hasMissedInStep = true;

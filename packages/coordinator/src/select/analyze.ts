@@ -148,9 +148,13 @@ async function* withoutReports(
   // A stream that was cancelled looks like a finished one, but lacks its reports.
   if (isCancelled() || held.length < reportCount) return;
   const [counters, measures] = held;
-  const { tables, newestRows, blocks, pruned, rows } = decodeCounts(counters!);
+  const { tables, newestRows, blocks, pruned, rows, diskBytes, diskWaitMs } = decodeCounts(
+    counters!,
+  );
+  const fromDisk =
+    diskBytes > 0 ? `${diskBytes} bytes from disk, ${msText(diskWaitMs)} waiting for them; ` : '';
   const counts =
     `read ${tables} tables, ${newestRows} newest rows; ${blocks} blocks, ${pruned} of them pruned; ` +
-    `${rows} rows decoded; ${bytes} bytes sent; ${msText(clock.monotonic() - startMs)}`;
+    `${rows} rows decoded; ${fromDisk}${bytes} bytes sent; ${msText(clock.monotonic() - startMs)}`;
   report({ counts, measures: measures && decodeMeasures(measures) });
 }

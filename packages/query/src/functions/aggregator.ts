@@ -4,7 +4,7 @@
  */
 import type { CodedColumn, SqlType, Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import type { ColumnStats, ScanBlock } from '../scan.ts';
+import type { ColumnStats, BlockSummary } from '../scan.ts';
 import { newDoubles, newInts } from './short-arrays.ts';
 
 /** Rows `[from, to)` of an input and their times. Reused by the caller. */
@@ -90,7 +90,12 @@ export interface Aggregator {
    * Adds a whole block from its statistics. If it returns false, the caller must `add` the rows
    * instead.
    */
-  addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock, origin: number): boolean;
+  addStats(
+    slot: number,
+    stats: ColumnStats | undefined,
+    block: BlockSummary,
+    origin: number,
+  ): boolean;
   /**
    * The state of slots `[0, slots)`, one row per slot (or per entry, see `entrySlots`). `isPiece`
    * means that further states of the same slots may follow, even if `isWhole` says that this

@@ -2,7 +2,7 @@
 import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import { Reduction, reduceRanges, sumDense, sumKnown } from '@tdnode/kernels';
-import type { ColumnStats, ScanBlock } from '../scan.ts';
+import type { ColumnStats, BlockSummary } from '../scan.ts';
 import { grown } from './aggregator.ts';
 import type {
   Aggregator,
@@ -67,7 +67,7 @@ class Average implements Aggregator {
     this.#counts[slot]! += rows;
   }
 
-  addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {
+  addStats(slot: number, stats: ColumnStats | undefined, block: BlockSummary): boolean {
     if (stats === undefined) return false;
     if (stats.nullCount < block.rows) {
       this.#sums[slot]! += stats.sum;

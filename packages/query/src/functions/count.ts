@@ -4,7 +4,7 @@
  */
 import { SqlType, type Vector } from '@tdnode/common';
 import { NO_INPUT, type FunctionCall } from '@tdnode/contracts';
-import type { ColumnStats, ScanBlock } from '../scan.ts';
+import type { ColumnStats, BlockSummary } from '../scan.ts';
 import {
   grown,
   type Aggregator,
@@ -54,7 +54,7 @@ class Count implements Aggregator {
     return true;
   }
 
-  addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {
+  addStats(slot: number, stats: ColumnStats | undefined, block: BlockSummary): boolean {
     if (this.#allRows) this.#counts[slot]! += block.rows;
     else if (stats === undefined) return false;
     else this.#counts[slot]! += block.rows - stats.nullCount;

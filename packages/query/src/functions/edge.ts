@@ -1,6 +1,6 @@
 import { isStringType, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import type { ColumnStats, ScanBlock } from '../scan.ts';
+import type { ColumnStats, BlockSummary } from '../scan.ts';
 import { grown, grownInts, type Aggregator, type RowRange } from './aggregator.ts';
 import { Cells, isNull } from './cells.ts';
 import { NO_DOUBLES, NO_INTS } from './short-arrays.ts';
@@ -49,7 +49,7 @@ export class Edge implements Aggregator {
   addStats(
     slot: number,
     stats: ColumnStats | undefined,
-    block: ScanBlock,
+    block: BlockSummary,
     origin: number,
   ): boolean {
     const time = this.#rule === 'first' ? block.tsFirst : block.tsLast;

@@ -10,7 +10,7 @@ import {
   type Vector,
 } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import type { ColumnStats, ScanBlock } from '../scan.ts';
+import type { ColumnStats, BlockSummary } from '../scan.ts';
 import { grown } from './aggregator.ts';
 import type { Aggregator, FunctionDefinition, RowRange, SlotBounds } from './aggregator.ts';
 
@@ -35,7 +35,7 @@ class Elapsed implements Aggregator {
     this.#widen(slot, ts[from]!, ts[to - 1]!);
   }
 
-  addStats(slot: number, _stats: ColumnStats | undefined, block: ScanBlock): boolean {
+  addStats(slot: number, _stats: ColumnStats | undefined, block: BlockSummary): boolean {
     this.#widen(slot, block.tsFirst, block.tsLast);
     return true;
   }

@@ -5,7 +5,7 @@
 import type { Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import { Reduction, reduceRanges } from '@tdnode/kernels';
-import type { ColumnStats, ScanBlock } from '../scan.ts';
+import type { ColumnStats, BlockSummary } from '../scan.ts';
 import {
   grown,
   grownInts,
@@ -78,7 +78,7 @@ export class Extreme implements Aggregator {
     return true;
   }
 
-  addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {
+  addStats(slot: number, stats: ColumnStats | undefined, block: BlockSummary): boolean {
     if (stats === undefined) return false;
     if (stats.nullCount >= block.rows) return true;
     const best = this.#isMax ? stats.max : stats.min;

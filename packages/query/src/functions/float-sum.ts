@@ -1,7 +1,7 @@
 import { f64Vector, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import { Reduction, reduceRanges, sumDense, sumKnown } from '@tdnode/kernels';
-import type { ColumnStats, ScanBlock } from '../scan.ts';
+import type { ColumnStats, BlockSummary } from '../scan.ts';
 import {
   grown,
   type Aggregator,
@@ -63,7 +63,7 @@ export class FloatSum implements Aggregator {
     return true;
   }
 
-  addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {
+  addStats(slot: number, stats: ColumnStats | undefined, block: BlockSummary): boolean {
     if (stats === undefined) return false;
     if (stats.nullCount < block.rows) this.#plus(slot, stats.sum);
     return true;

@@ -1,6 +1,6 @@
 import type { SqlType, Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import type { ColumnStats, ScanBlock } from '../scan.ts';
+import type { ColumnStats, BlockSummary } from '../scan.ts';
 import { grown, type Aggregator, type RowRange } from './aggregator.ts';
 import { Cells, asBound } from './cells.ts';
 import { valueAt } from './extreme.ts';
@@ -59,7 +59,7 @@ export class Ranking implements Aggregator {
     }
   }
 
-  addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {
+  addStats(slot: number, stats: ColumnStats | undefined, block: BlockSummary): boolean {
     if (stats === undefined || this.#lacksValue(slot)) return false;
     if (stats.nullCount >= block.rows) return true;
     if (this.#entries[slot]!.length < this.#size) return false;

@@ -9,7 +9,7 @@ import {
 } from '@tdnode/common';
 import { TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
 import { maxNumber, minNumber } from '@tdnode/kernels';
-import type { ColumnStats, ScanBlock } from '../scan.ts';
+import type { ColumnStats, BlockSummary } from '../scan.ts';
 import type { Aggregator, FunctionDefinition, RowRange, RowSlots } from './aggregator.ts';
 import { Cells, difference } from './cells.ts';
 import { valueAt } from './extreme.ts';
@@ -54,7 +54,7 @@ class Spread implements Aggregator {
     return true;
   }
 
-  addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {
+  addStats(slot: number, stats: ColumnStats | undefined, block: BlockSummary): boolean {
     if (stats === undefined) return false;
     if (stats.nullCount < block.rows) this.#widen(slot, stats.min, stats.max);
     return true;

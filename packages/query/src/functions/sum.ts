@@ -16,7 +16,7 @@ import {
 } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import { Reduction, reduceRanges, sumDense } from '@tdnode/kernels';
-import type { ColumnStats, ScanBlock } from '../scan.ts';
+import type { ColumnStats, BlockSummary } from '../scan.ts';
 import {
   grown,
   type Aggregator,
@@ -94,7 +94,7 @@ class IntegerSum implements Aggregator {
     this.#plus(slot, sum);
   }
 
-  addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {
+  addStats(slot: number, stats: ColumnStats | undefined, block: BlockSummary): boolean {
     // Block statistics admit a sum of 2⁵³, which may be rounded.
     if (stats === undefined || Math.abs(stats.sum) > MAX_EXACT) return false;
     if (stats.nullCount < block.rows) this.#plus(slot, stats.sum);

@@ -1,10 +1,10 @@
 import type { Condition, Test } from '@tdnode/contracts';
-import type { ScanBlock } from '../scan.ts';
+import type { BlockSummary } from '../scan.ts';
 
 export type Verdict = 'all' | 'none' | 'some';
 
 /** Decides from statistics alone whether all, none or some rows of a block pass. */
-export function judgeBlock(condition: Condition, block: ScanBlock): Verdict {
+export function judgeBlock(condition: Condition, block: BlockSummary): Verdict {
   switch (condition.kind) {
     case 'constant':
       return condition.value ? 'all' : 'none';
@@ -22,7 +22,7 @@ export function judgeBlock(condition: Condition, block: ScanBlock): Verdict {
 
 function judgeParts(
   parts: readonly Condition[],
-  block: ScanBlock,
+  block: BlockSummary,
   decisive: Verdict,
   neutral: Verdict,
 ): Verdict {
@@ -35,7 +35,7 @@ function judgeParts(
   return verdict;
 }
 
-function judgeTest(test: Test, index: number, block: ScanBlock): Verdict {
+function judgeTest(test: Test, index: number, block: BlockSummary): Verdict {
   const stats = block.stats(index);
   if (stats === undefined) return 'some';
   if (test.kind === 'null') {

@@ -65,5 +65,5 @@ test.each([
   const { fragment } = targetsOfPlan(plan(sql))[0]!;
   const batches = [...runFragment({ kind: 'counted', fragment }, scanOf(world, 2))];
   const last = batches.filter((batch) => batch !== undefined).at(-1)!;
-  expect(decodeCounts(last)).toEqual(counts);
+  expect(decodeCounts(last)).toEqual({ ...counts, diskBytes: 0, diskWaitMs: 0 });
 });

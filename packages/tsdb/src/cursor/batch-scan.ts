@@ -9,13 +9,15 @@
  * memtables and files are first compared by their time ranges, without reading any block, and a
  * table whose runs overlap is read through an ordinary cursor.
  */
-import { isStringType } from '@tdnode/common';
+import { isDiskWaitDue, isStringType } from '@tdnode/common';
 import type { TimeRange } from '../manifest/manifest.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import { batchPiece } from '../memtable/mem-lane.ts';
 import type { MemTable } from '../memtable/memtable.ts';
 import { TableBatch } from '../memtable/table-batch.ts';
 import type { PartitionSpan } from '../partition.ts';
+import { BatchPrefetch } from '../prefetch/batch-prefetch.ts';
+import { coldQuery } from '../prefetch/region-scout.ts';
 import type { IndexPage } from '../segment/index-page.ts';
 import { firstPageOf } from '../segment/segment-reader.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
@@ -122,6 +124,7 @@ export class BatchScan {
   readonly #selectedTables: number[] = [];
   readonly #selectedRuns: number[] = [];
   #selectedCount = 0;
+  #prefetch: BatchPrefetch | undefined;
 
   constructor(sources: BatchSources, tids: ArrayLike<number>, spec: CursorSpec) {
     this.#sources = sources;
@@ -150,11 +153,15 @@ export class BatchScan {
       this.#range = { from: first, to: Math.min(to, span.last(partition)) };
       this.#clipped = new ClippedRun(this.#range);
       const pages: WantedPage[] = [];
+      const mayOverlap = !areConsecutive(files) || memtables.length > 0;
       for (const file of files) {
+        if (mayOverlap || files.length > 1) this.#coldPrefetch()?.reachIndexes(files);
+        else this.#coldPrefetch()?.reachPage(file, 0);
+        if (isDiskWaitDue()) yield undefined;
         this.#findPages(file, pages);
         yield undefined;
       }
-      if (!areConsecutive(files) || memtables.length > 0) yield* this.#findOverlaps(pages);
+      if (mayOverlap) yield* this.#findOverlaps(files, pages);
       if (memtables.length > 0) yield* this.#readMemtables(memtables);
       yield* this.#readPages(pages);
       yield* this.#emitGathered();
@@ -165,6 +172,14 @@ export class BatchScan {
     }
     for (let table = 0; this.#alwaysByCursor > 0 && table < this.#readMode.length; table++)
       if (this.#readMode[table] === BY_CURSOR_ALWAYS) yield* this.#readByCursor(table, this.#spec);
+  }
+
+  /** Undefined while the query finds its data cached. */
+  #coldPrefetch(): BatchPrefetch | undefined {
+    const prefetcher = coldQuery();
+    if (prefetcher === undefined) return undefined;
+    const region = { files: this.#sources.files, tids: this.#tids, spec: this.#spec };
+    return (this.#prefetch ??= new BatchPrefetch(prefetcher, region));
   }
 
   /** The sources of each partition in the time range, ascending. */
@@ -221,10 +236,15 @@ export class BatchScan {
     return true;
   }
 
-  *#findOverlaps(pages: readonly WantedPage[]): Generator<undefined, void> {
+  *#findOverlaps(
+    files: readonly SegmentFile[],
+    pages: readonly WantedPage[],
+  ): Generator<undefined, void> {
     this.#first.fill(Infinity);
     this.#last.fill(-Infinity);
     for (const wanted of pages) {
+      this.#coldPrefetch()?.reachIndexes(files);
+      if (isDiskWaitDue()) yield undefined;
       this.#recordRuns(this.#visit(wanted), wanted);
       if (this.#endsStep()) yield undefined;
     }
@@ -302,16 +322,26 @@ export class BatchScan {
   *#readPages(pages: readonly WantedPage[]): Generator<RunBatch | undefined, void> {
     const gathered = this.#gathered;
     for (const wanted of pages) {
+      if (this.#mustWaitFor(wanted)) yield undefined;
       const page = this.#visit(wanted);
       this.#nextBlock = 0;
       this.#table = wanted.first;
       if (gathered !== undefined && this.#areScattered(wanted) && page.runs.isPlain)
         while (this.#gatherTables(page, wanted.end, gathered)) yield* this.#emitGathered();
       else
-        for (let next = this.#advance(page); next !== undefined; next = this.#advance(page))
+        for (let next = this.#advance(page); next !== undefined; next = this.#advance(page)) {
           yield* next;
+          // The query may have turned cold at that block.
+          if (this.#mustWaitFor(wanted)) yield undefined;
+        }
       if (this.#endsStep()) yield undefined;
     }
+  }
+
+  /** Asks for a page's blocks if the query is cold. Returns true if the scan must yield before it reads them. */
+  #mustWaitFor({ file, number }: WantedPage): boolean {
+    this.#coldPrefetch()?.reachPage(file, number);
+    return isDiskWaitDue();
   }
 
   /** Whether the tables are so far apart that a read of any block would be narrow, on average. */

@@ -1,6 +1,8 @@
 import type { SegmentEntry, TimeRange } from '../manifest/manifest.ts';
-import type { IndexedFile } from '../manifest/segment-file.ts';
-import { TableRuns } from '../segment/table-runs.ts';
+import { SegmentFile, type IndexedFile } from '../manifest/segment-file.ts';
+import { LanePrefetch } from '../prefetch/lane-prefetch.ts';
+import { coldQuery } from '../prefetch/region-scout.ts';
+import { TableRuns, type StoredRun } from '../segment/table-runs.ts';
 import { BlockPiece, SharedRunPiece } from './file-pieces.ts';
 import type { Lane, Piece } from './piece.ts';
 import type { CursorSpec } from './scan.ts';
@@ -20,6 +22,7 @@ export class FileLane implements Lane {
   /** The index of the next file in scan direction. */
   #file: number;
   #runs: TableRuns | undefined;
+  #prefetch: LanePrefetch | undefined;
   readonly #visibleIn: VisibleRanges | undefined;
   visible: readonly TimeRange[] | undefined;
 
@@ -41,13 +44,24 @@ export class FileLane implements Lane {
     const spec = this.#spec;
     for (;;) {
       const run = this.#runs?.next();
-      if (run !== undefined)
+      if (run !== undefined) {
+        if (coldQuery() !== undefined) this.#prefetchAfter(run);
         return run.block.isShared ? new SharedRunPiece(run, spec) : new BlockPiece(run.block, spec);
+      }
       const file = this.#files[this.#file];
       if (file === undefined) return undefined;
       this.#file += spec.descending ? -1 : 1;
       this.#runs = this.#open(file);
     }
+  }
+
+  #prefetchAfter(run: StoredRun): void {
+    const files = this.#files;
+    const spec = this.#spec;
+    if (this.#prefetch === undefined && files.every((file) => file instanceof SegmentFile))
+      this.#prefetch = new LanePrefetch(coldQuery()!, files, this.#tid, spec);
+    const file = this.#file + (spec.descending ? 1 : -1);
+    this.#prefetch?.reach(run, file, this.#runs!.pageNumber);
   }
 
   #open(file: IndexedFile): TableRuns | undefined {

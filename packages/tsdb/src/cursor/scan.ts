@@ -30,6 +30,8 @@ export interface CursorSpec {
    * returned empty. Default: all false.
    */
   readonly nullsOnly?: readonly boolean[] | undefined;
+  /** Default: every block is decoded. */
+  readonly needsRows?: common.NeedsRows | undefined;
 }
 
 /** A block of the store has the optional members too. */

@@ -2,11 +2,14 @@
  * The latest values of a store's tables. A table and a column are loaded when a query first asks for
  * them. From then on writes keep them current, so flushes and compactions do not matter.
  */
-import type { PayloadGroup } from '@tdnode/common';
+import { isDiskWaitDue, type PayloadGroup } from '@tdnode/common';
 import type { BlockCursor, CursorSpec, LatestRows, LatestSpec } from '../cursor/scan.ts';
 import { lastValueRow } from '../cursor/vectors.ts';
+import type { FileSet } from '../manifest/file-set.ts';
 import type { GroupPool } from '../memtable/group-pool.ts';
 import type { RunList } from '../memtable/run-list.ts';
+import { prefetchLatest } from '../prefetch/latest-prefetch.ts';
+import { coldQuery } from '../prefetch/region-scout.ts';
 import { CacheEntry, type PageCache } from '../segment/page-cache.ts';
 import { LatestArrays } from './latest-arrays.ts';
 import type { LatestColumn } from './latest-column.ts';
@@ -24,6 +27,7 @@ export interface LatestSource {
   /** Undefined if the row can only be found with a cursor. */
   newestRow(tid: number): NewestRow | undefined;
   cursor(tid: number, spec: CursorSpec): BlockCursor;
+  files(): FileSet;
 }
 
 /** The state of one call of `LatestValues.read`. */
@@ -69,8 +73,15 @@ export class LatestValues {
     const arrays = (this.#arrays ??= new LatestArrays());
     const reading = { arrays, columns: arrays.columnsOf(spec), tids, spec };
     this.#entry.isUsed = true;
-    for (let at = this.#loadSome(reading, 0); at < tids.length; at = this.#loadSome(reading, at))
-      yield undefined;
+    let isPrefetched = false;
+    for (let at = 0; at < tids.length;) {
+      if (!isPrefetched && coldQuery() !== undefined) {
+        isPrefetched = true;
+        const isKnown = (tid: number): boolean => isLoaded(arrays, reading.columns, tid);
+        prefetchLatest(coldQuery()!, this.#source.files(), { tids, spec, isKnown });
+      } else at = this.#loadSome(reading, at);
+      if (at < tids.length) yield undefined;
+    }
     if (spec.skipsNulls.includes(true)) yield* this.#searchAll(reading);
     // Arrays that were given up meanwhile have missed writes. Their tables are left to cursors.
     const rows = (arrays === this.#arrays ? arrays : new LatestArrays()).read(tids, spec);
@@ -90,7 +101,7 @@ export class LatestValues {
         const newest = this.#source.newestRow(tid);
         if (newest === undefined) this.#loadByCursor(tid, { arrays, columns, tids, spec });
         else arrays.load(tid, newest, spec, columns);
-        reads++;
+        reads = isDiskWaitDue() ? STEP_READS : reads + 1;
       }
     }
     return at;
@@ -154,7 +165,7 @@ export class LatestValues {
         const isAllNull = block.stats(0)?.nullCount === block.rows;
         const row = isAllNull ? -1 : lastValueRow(block.column(0), 0, block.rows);
         if (row >= 0) return column.setValue(tid, block.ts()[row]!, block.column(0), row);
-        if (blocks % STEP_READS !== 0) continue;
+        if (blocks % STEP_READS !== 0 && !isDiskWaitDue()) continue;
         yield undefined;
         // The cursor does not see what was written or deleted meanwhile.
         if (arrays.forgotten !== forgotten || !Number.isNaN(column.valueTimes.of(tid))) return;

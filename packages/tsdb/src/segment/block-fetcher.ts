@@ -2,7 +2,7 @@
  * Reads parts of blocks (usually columns) into a read buffer of the page cache, and verifies the
  * checksum of each part that is used.
  */
-import { CorruptionError } from '@tdnode/common';
+import { CorruptionError, coldPrefetcher } from '@tdnode/common';
 import { checksum } from '@tdnode/kernels';
 import { AlignedBytes } from '../codec/aligned-bytes.ts';
 import type { ColumnLocation } from '../codec/column-decoder.ts';
@@ -22,6 +22,11 @@ export interface Extent {
   readonly offset: number;
   readonly size: number;
   readonly crc: number;
+}
+
+/** Whether the rest of a block is so small that it is read with this part. */
+export function isMostOf(block: Pick<Extent, 'size'>, part: Pick<Extent, 'size'>): boolean {
+  return block.size - part.size < CALL_BYTES;
 }
 
 /** Fetches the blocks of one file for one reader. */
@@ -49,7 +54,7 @@ export class BlockFetcher {
     const { offset, size } = part;
     let buffer = this.#buffer;
     if (buffer?.owner !== this) buffer = this.#buffer = this.#cache.takeBuffer(this);
-    const wanted = readsMost || block.size - size < CALL_BYTES ? block : part;
+    const wanted = readsMost || isMostOf(block, part) ? block : part;
     if (wanted.offset < buffer.from || wanted.offset + wanted.size > buffer.to)
       this.#load(buffer, wanted.offset, wanted.size);
     const at = offset - buffer.from;
@@ -69,7 +74,9 @@ export class BlockFetcher {
   }
 
   #load(buffer: ReadBuffer, offset: number, size: number): void {
-    const readsAhead = offset === buffer.to && size < CALL_BYTES;
+    // A cold query has had only the ranges loaded that it needs.
+    const readsAhead =
+      offset === buffer.to && size < CALL_BYTES && coldPrefetcher()?.priority !== 'query';
     const { capacity } = buffer.memory;
     const needed = Math.max(size, AHEAD_BYTES);
     if (capacity < needed || capacity > 4 * needed) buffer.memory = new AlignedBytes(needed);

@@ -15,7 +15,7 @@ import { sumColumn, type RowRanges } from '../codec/column-sums.ts';
 import { isDeflated } from '../codec/deflate.ts';
 import { hasRunReader, type RunReader } from '../codec/run-reader.ts';
 import { emptyStrings } from '../codec/string-decoder.ts';
-import type { BlockFetcher } from './block-fetcher.ts';
+import { isMostOf, type BlockFetcher, type Extent } from './block-fetcher.ts';
 import { readStats, type RecordViews } from './block-records.ts';
 import { findColumn, type Layout } from './layouts.ts';
 import { CacheEntry, type PageCache } from './page-cache.ts';
@@ -129,7 +129,29 @@ export class StoredBlock {
    * fetched one by one or with the whole block.
    */
   expectColumns(count: number): void {
-    this.#readsMost = count * SPARSE_SCAN_RATIO > this.layout.colIds.length;
+    this.#readsMost = this.#areMost(count);
+  }
+
+  /** The parts of the file that a scan of these columns and the times may read, ascending. */
+  extentsOf(colIds: readonly number[]): Omit<Extent, 'crc'>[] {
+    const columns = colIds.map((colId) => this.columnIndex(colId)).filter((column) => column >= 0);
+    if (!this.isRegular) columns.push(TIMES);
+    if (columns.length === 0) return [];
+    const parts = columns
+      .sort((a, b) => a - b)
+      .map((column) => ({
+        offset: this.offset + this.#offsetOf(column),
+        size: this.#offsetOf(column + 1) - this.#offsetOf(column),
+      }));
+    const isReadWhole =
+      this.page.context.format === 1 ||
+      this.#areMost(colIds.length) ||
+      parts.some((part) => isMostOf(this, part));
+    return isReadWhole ? [{ offset: this.offset, size: this.size }] : parts;
+  }
+
+  #areMost(columns: number): boolean {
+    return columns * SPARSE_SCAN_RATIO > this.layout.colIds.length;
   }
 
   /** The number of the column with this colId, or -1. */

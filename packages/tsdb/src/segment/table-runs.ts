@@ -78,6 +78,11 @@ export class TableRuns {
     this.#nextPage = this.#step > 0 ? firstPageOf(index, tid) : lastPageOf(index, tid);
   }
 
+  /** The number of the page that lists the run which was returned last. */
+  get pageNumber(): number {
+    return this.#nextPage - this.#step;
+  }
+
   /** Undefined at the end. Throws CorruptionError. */
   next(): StoredRun | undefined {
     const { from, to } = this.#search;

@@ -6,6 +6,8 @@ import {
   type DbOptions,
   type DiskAccount,
   type PayloadGroup,
+  type Reach,
+  type TablePrefetch,
   type Trash,
 } from '@tdnode/common';
 import { BatchScan, hasShortRuns } from '../cursor/batch-scan.ts';
@@ -46,6 +48,7 @@ import {
 import { removedFiles } from '../retention/removed-files.ts';
 import { MemTable } from '../memtable/memtable.ts';
 import { PartitionSpan } from '../partition.ts';
+import { prefetchGroup } from '../prefetch/group-prefetch.ts';
 import { PageCache } from '../segment/page-cache.ts';
 import { hasSorted } from '../segment/segment-format.ts';
 import type { SegmentFormat, SegmentFormats } from '../segment/segment-types.ts';
@@ -98,6 +101,7 @@ const ALL_TIMES: TimeRange = { from: -Infinity, to: Infinity };
 export interface StoreView {
   /** As `Store.cursor`, for a table that existed at that moment. */
   cursor(tid: number, spec: CursorSpec): BlockCursor;
+  prefetch: Store['prefetch'];
   close(): void;
 }
 
@@ -170,6 +174,7 @@ export class Store {
       hasHole: (tid) => this.healer.holes.length > 0 && this.healer.hasHole(tid, ALL_TIMES),
       newestRow: (tid) => this.#newestRow(tid),
       cursor: (tid, spec) => this.cursor(tid, spec),
+      files: () => this.#files,
     });
     this.#files = FileSet.of(this.#fileEnvironment, manifest, () => true);
     this.time = manifest.time;
@@ -564,6 +569,11 @@ export class Store {
     );
   }
 
+  /** Begins to load what cursors on the ascending `tids` will read. Does nothing unless a cold query is running. */
+  prefetch(tids: Uint32Array, spec: CursorSpec, reach: Reach): TablePrefetch | undefined {
+    return prefetchGroup(this.#files, { tids, spec, reach });
+  }
+
   /** Finds a table's rows with the ascending `times`. Throws like `cursor`. */
   rowsAt(tid: number, times: Float64Array, wanted: WantedValues): FoundRows {
     const range = { from: times[0]!, to: times[times.length - 1]! };
@@ -690,6 +700,7 @@ export class Store {
         this.healer.requireComplete(tid, spec, holes);
         return this.#merge(sources, fileLanes(sources, tid, spec), tid, spec);
       },
+      prefetch: (tids, spec, reach) => prefetchGroup(sources.files, { tids, spec, reach }),
       close: () => this.#release(sources),
     };
   }

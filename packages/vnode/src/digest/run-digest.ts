@@ -10,6 +10,9 @@ import { encode } from '@tdnode/codec';
 import {
   ErrorCode,
   TaosError,
+  isDiskWaitDue,
+  prefetchedInGroups,
+  type TablePrefetch,
   ValueHash,
   isStateTableName,
   type Clock,
@@ -49,7 +52,7 @@ export function* runDigest(
     let work = 0;
     for (const values of scan.run()) {
       work += values;
-      if (work < STEP_VALUES) continue;
+      if (work < STEP_VALUES && !isDiskWaitDue()) continue;
       work = 0;
       if (clock.monotonic() - reportedAt >= PROGRESS_MS) {
         reportedAt = clock.monotonic();
@@ -106,14 +109,32 @@ export class DigestScan {
       specs.set(number, allRows(schema.schema.columns));
       yield TABLE_COST + schema.schema.columns.length;
     }
-    for (let tid = 1; tid < tables.end; tid++) {
-      if (!tables.has(tid)) continue;
+    for (const tid of prefetchedInGroups(this.#tids(), (group) => this.#prefetch(group, specs))) {
+      if (tid === undefined) {
+        yield 0;
+        continue;
+      }
       const schema = schemas.get(tables.schema(tid))!;
       this.#addTable(tid, schema);
       const rowsBefore = this.#rows;
       yield* this.#addRows(tid, specs.get(tables.schema(tid))!, this.#keptFrom.get(schema.uid));
       if (isStateTableName(schema.name)) this.stateRows += this.#rows - rowsBefore;
     }
+  }
+
+  *#tids(): Generator<number> {
+    const { tables } = this.#view;
+    for (let tid = 1; tid < tables.end; tid++) if (tables.has(tid)) yield tid;
+  }
+
+  /** `specs` are by the number of the schema. */
+  #prefetch(tids: readonly number[], specs: ReadonlyMap<number, CursorSpec>): TablePrefetch[] {
+    const { tables, store } = this.#view;
+    const used = new Set(tids.map((tid) => specs.get(tables.schema(tid))!));
+    // The widest schema's columns make each block count as read whole.
+    const widest = [...used].reduce((a, b) => (b.colIds.length > a.colIds.length ? b : a));
+    const prefetch = store.prefetch(Uint32Array.from(tids), widest, 'all');
+    return prefetch === undefined ? [] : [prefetch];
   }
 
   #addSchema({ uid, name, schema }: SchemaView): void {

@@ -3,6 +3,7 @@ import {
   CorruptionError,
   ErrorCode,
   MemoryLedger,
+  Prefetcher,
   TaosError,
   describeUnexpected,
   errorMessageOf,
@@ -629,7 +630,9 @@ export class Engine {
             : undefined;
         // A digest uses up its read view.
         const restart = message.method === 'digest' ? undefined : open;
-        this.#runner.start({ id: stream, vgId, name, account, gate, restart }, open());
+        const { loads } = this.#services.place.fs;
+        const prefetcher = loads && new Prefetcher(loads, 'query');
+        this.#runner.start({ id: stream, vgId, name, account, gate, restart, prefetcher }, open());
         this.#schedule();
       } catch (error) {
         refuse(error);

@@ -1,11 +1,13 @@
 import {
   type Account,
+  ColdRestart,
   FairQueue,
   InFlightMap,
   PAGE_BYTES,
   threadWatch,
   type Claim,
   type Clock,
+  type Prefetcher,
 } from '@tdnode/common';
 import { cursorBytes } from '@tdnode/tsdb';
 import type { AsyncSlice } from '@tdnode/query';
@@ -48,6 +50,8 @@ export interface StreamHead {
   readonly gate?: ((send: () => void, fail: (error: unknown) => void) => void) | undefined;
   /** Creates the fragment anew. With it, a fragment that has just begun holds nothing while it waits. */
   readonly restart?: (() => RunningFragment) | undefined;
+  /** Closed when the stream ends. If omitted, the fragment's reads block the thread. */
+  readonly prefetcher?: Prefetcher | undefined;
 }
 
 /** A fragment, and the memory that it holds between two time slices. */
@@ -59,8 +63,8 @@ class Stream {
   /** What must run before the fragment goes on. */
   asyncSlice: AsyncSlice | undefined;
   /**
-   * Ready for a time slice, in an asynchronous one, waiting for its reader, queued for memory, or
-   * ended with batches that are not read yet.
+   * Ready for a time slice, in an asynchronous one, waiting for its reader, queued for memory or
+   * for a disk, or ended with batches that are not read yet.
    */
   state: 'ready' | 'running' | 'waiting' | 'queued' | 'ended' = 'ready';
   /** The sizes of the batches that the reader has not consumed. */
@@ -135,7 +139,7 @@ class Stream {
 export interface RunnerListener {
   /** A fragment has thrown, and may have found damage to repair. */
   onFailure(vgId: number, cause: unknown): void;
-  /** A fragment's turn for memory has come, or its asynchronous slice has ended, so `pump` may have work again. */
+  /** A fragment has got memory or data, or its asynchronous slice has ended, so `pump` may have work again. */
   onRunnable(): void;
 }
 
@@ -186,6 +190,7 @@ export class FragmentRunner {
     const { account } = stream.head;
     if (stream.state === 'ready') this.#queueOf(stream).remove(account.owner.user, stream);
     stream.fragment.return(undefined);
+    stream.head.prefetcher?.close();
     account.close();
   }
 
@@ -258,13 +263,22 @@ export class FragmentRunner {
     return slices < LONG_RUNNING_SLICES ? this.#short : this.#long;
   }
 
-  /** Makes a stream runnable, after its turn if its operators have gone into debt. */
+  /** Makes a stream runnable, once its data is loaded, and after its turn if its operators have gone into debt. */
   #enqueue(stream: Stream): void {
-    const { account } = stream.head;
+    const { account, prefetcher } = stream.head;
+    if (prefetcher?.isWaiting === true) return this.#enqueueWhenLoaded(prefetcher, stream);
     const turn = account.turn();
     if (turn !== undefined) return this.#enqueueAfter(turn, stream);
     stream.state = 'ready';
     return this.#queueOf(stream).push(account.owner.user, stream);
+  }
+
+  #enqueueWhenLoaded(prefetcher: Prefetcher, stream: Stream): void {
+    stream.state = 'queued';
+    prefetcher.whenReady(() => {
+      this.#enqueue(stream);
+      this.#listener?.onRunnable();
+    });
   }
 
   #enqueueAfter(turn: Promise<void>, stream: Stream): void {
@@ -298,6 +312,8 @@ export class FragmentRunner {
     let isLast = false;
     let error: WireError | undefined;
     const cursorsBefore = cursorBytes();
+    const { prefetcher } = stream.head;
+    prefetcher?.enter(stream.canRestart);
     try {
       while (stream.mayRun) {
         const step = stream.fragment.next();
@@ -309,11 +325,18 @@ export class FragmentRunner {
         }
         batches.push(owned(step.value));
         stream.addBatch(step.value.length);
-        if (this.#clock.monotonic() >= deadline) break;
+        if (this.#clock.monotonic() >= deadline || prefetcher?.mustYield === true) break;
       }
     } catch (cause) {
+      if (cause instanceof ColdRestart) {
+        // Nothing was sent yet. From its start, the fragment can ask ahead for all that it reads.
+        stream.restart();
+        return this.#enqueue(stream);
+      }
       error = toWire(cause);
       this.#listener?.onFailure(stream.head.vgId, cause);
+    } finally {
+      prefetcher?.leave();
     }
     stream.cursorBytes += cursorBytes() - cursorsBefore;
     isLast ||= error !== undefined;

@@ -4,7 +4,7 @@ import { NO_DOUBLES } from '../../functions/short-arrays.ts';
 import type { SelectedRows } from '../../operators/block-rows.ts';
 import { Gatherer } from '../../operators/gather.ts';
 import type { KeyVector } from '../../operators/key-table.ts';
-import type { ColumnStats, ScanBlock } from '../../scan.ts';
+import type { BlockSummary, ColumnStats, ScanBlock } from '../../scan.ts';
 import { BlockRange } from '../scan/block-range.ts';
 
 /** The input of a call without one, such as `count(*)`. */
@@ -88,7 +88,7 @@ export function inputOf(call: FunctionCall, block: ScanBlock): Vector {
   return block.column(call.input);
 }
 
-export function statsOf(call: FunctionCall, block: ScanBlock): ColumnStats | undefined {
+export function statsOf(call: FunctionCall, block: BlockSummary): ColumnStats | undefined {
   if (call.input === NO_INPUT) return undefined;
   if (call.input !== TIME_INPUT) return block.stats(call.input);
   const { tsFirst, tsLast } = block;

@@ -16,8 +16,11 @@ import { latestByTable } from '../aggregate/latest-by-table.ts';
 import { emitInOrder, emitPartials } from '../aggregate/partials.ts';
 import type { QueryMemory } from '../host/query-memory.ts';
 import { BLOCK_UNITS, STEP_UNITS, Slice } from '../host/slice.ts';
+import { prefetchedTables } from '../scan/prefetched-tables.ts';
 import { tablesOfFragment, type FilteredTable } from '../scan/table-list.ts';
 import { TableSet, setsOfFragment } from '../scan/table-sets.ts';
+import { needsRowsOf } from '../aggregate/row-needs.ts';
+import { cursorSpecOf, readsOf } from '../aggregate/table-reads.ts';
 import { tablesByKey } from '../aggregate/tables-by-key.ts';
 import { findFunction } from '../../functions/table.ts';
 import {
@@ -76,8 +79,8 @@ function* runWholeTables(
   const { fragment, claim } = context.run;
   const functions = fragment.functions.map((call) => ({ ...call, isWhole: true }));
   context.run = new AggregateRun({ ...fragment, functions }, claim);
-  for (const filtered of tables) {
-    yield* runTables([filtered], context);
+  for (const filtered of prefetched(tables, context)) {
+    yield* runPrefetched([filtered], context);
     // After a piece, the run has only the rest of this table, which is a piece too.
     if (!context.hasSentPiece && claim.bytes < WHOLE_TABLES_BYTES.value) continue;
     yield* emitAndRestart(context, undefined, context.hasSentPiece);
@@ -173,7 +176,21 @@ function newContext(fragment: AggregateFragment, scan: Scan, memory: QueryMemory
 }
 
 /** Reads the tables one by one. */
-function* runTables(
+function runTables(
+  tables: Iterable<FilteredTable | undefined>,
+  context: TableContext,
+): Generator<Uint8Array | undefined> {
+  return runPrefetched(prefetched(tables, context), context);
+}
+
+function prefetched(
+  tables: Iterable<FilteredTable | undefined>,
+  context: TableContext,
+): Iterable<FilteredTable | undefined> {
+  return prefetchedTables(tables, context.scan, (group) => readsOf(context.run, group));
+}
+
+function* runPrefetched(
   tables: Iterable<FilteredTable | undefined>,
   context: TableContext,
 ): Generator<Uint8Array | undefined> {
@@ -223,7 +240,8 @@ function* runBatches(
   const tids = set.isUniform ? set.tids : set.tids.filter((_, at) => isAlike(at));
   const { fragment, colIds, nullsOnly } = context.run;
   const { columns, from, to } = fragment.scan;
-  const spec = { colIds, columns, from, to, descending: false, nullsOnly };
+  const needsRows = needsRowsOf(fragment, condition);
+  const spec = { colIds, columns, from, to, descending: false, nullsOnly, needsRows };
   const batches = tids.length < MIN_BATCH_TABLES.value ? undefined : sets.openBatches(tids, spec);
   if (batches === undefined) return yield* runTables(set.tables(sets), context);
   const aggregate = new BatchAggregate(fragment, tids, condition, sets);
@@ -276,14 +294,7 @@ function* runTable(
   const consecutive = lookBack && new ConsecutiveRows(run.fragment, lookBack, filtered, slice);
   if (consecutive !== undefined) yield* consecutive.begin(scan);
   finder.switchTable(scanned, filtered.condition);
-  const cursor = scan.open(filtered.table, {
-    colIds: run.colIds,
-    columns: run.fragment.scan.columns,
-    from: scanned.from,
-    to: scanned.to,
-    descending: reading === 'newest' || run.fragment.windowLimit?.descending === true,
-    nullsOnly: run.nullsOnly,
-  });
+  const cursor = scan.open(filtered.table, cursorSpecOf(run, filtered.condition, scanned));
   let group: number | undefined;
   try {
     for (let block = cursor.next(); block !== undefined; block = cursor.next()) {

@@ -29,6 +29,7 @@ import { inputOf } from '../aggregate/block-inputs.ts';
 import { emitPartials } from '../aggregate/partials.ts';
 import type { QueryMemory } from '../host/query-memory.ts';
 import { BLOCK_UNITS, Slice } from '../host/slice.ts';
+import { prefetchedTables, type TableRead } from '../scan/prefetched-tables.ts';
 import { tablesOfFragment, type FilteredTable } from '../scan/table-list.ts';
 
 /** One row of a table: its time and the functions' inputs. */
@@ -57,7 +58,8 @@ export function* runInterp(
   const run = new AggregateRun(fragment, memory.claim());
   const slice = new Slice();
   const grid = gridOf(interpolation, arithmeticOf(run.calls[0]!));
-  for (const filtered of tablesOfFragment(fragment, scan, slice)) {
+  const tables = tablesOfFragment(fragment, scan, slice);
+  for (const filtered of prefetchedTables(tables, scan, () => readsOf(run, grid))) {
     if (filtered === undefined) {
       yield undefined;
       continue;
@@ -68,6 +70,19 @@ export function* runInterp(
     else yield* atGrid(run, points, grid, { scan, slice, filtered });
   }
   yield* emitPartials(run);
+}
+
+/** What `atGrid` or `atWindows` reads of each table. */
+function readsOf({ colIds, fragment }: AggregateRun, grid: Grid | undefined): TableRead[] {
+  const { columns, from, to } = fragment.scan;
+  const whole = { colIds, columns, from, to, descending: false };
+  if (grid === undefined) return [{ spec: whole, reach: 'all' }];
+  const points = { from: Math.max(from, grid.from), to: Math.min(to, grid.to) };
+  return [
+    { spec: { ...whole, to: points.from, descending: true }, reach: 'start' },
+    { spec: { ...whole, ...points }, reach: 'all' },
+    { spec: { ...whole, from: points.to }, reach: 'start' },
+  ];
 }
 
 /** The points of a range. `next` returns point `number`, given the one before it. */

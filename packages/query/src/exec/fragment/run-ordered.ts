@@ -3,14 +3,19 @@ import type { RowsFragment } from '@tdnode/contracts';
 import { BlockRowsFinder } from '../../operators/block-rows.ts';
 import { Heap } from '../../operators/heap.ts';
 import { Projector, type BlockColumns } from '../../operators/project.ts';
-import type { BlockCursor, Scan, ScanBlock } from '../../scan.ts';
+import type { BlockCursor, Scan, ScanBlock, ScanSpec } from '../../scan.ts';
 import type { QueryMemory } from '../host/query-memory.ts';
 import { runRows } from './run-rows.ts';
 import { rowCostOf } from '../scan/short-blocks.ts';
 import { BLOCK_UNITS, Slice } from '../host/slice.ts';
+import { prefetchedTables } from '../scan/prefetched-tables.ts';
 import { tablesOfFragment, type FilteredTable } from '../scan/table-list.ts';
 import { unorderedMarker } from '../rows/unordered.ts';
 import { FEW_CURSOR_ROWS, FEW_ROWS_PER_TABLE } from '../../tuning/thresholds.ts';
+
+function specOf({ scan: { columns, from, to }, descending }: RowsFragment): ScanSpec {
+  return { colIds: columns.map(({ colId }) => colId), columns, from, to, descending };
+}
 
 /** Iterates over a table's rows in query order. */
 class TableReader {
@@ -32,19 +37,11 @@ class TableReader {
   values: readonly TagValue[] | undefined;
 
   constructor(fragment: RowsFragment, filtered: FilteredTable, scan: Scan) {
-    const { columns, from, to } = fragment.scan;
-    const colIds = columns.map((column) => column.colId);
     this.filtered = filtered;
     this.#descending = fragment.descending;
     this.#left = fragment.tableLimit ?? Infinity;
     this.#finder = new BlockRowsFinder(fragment.scan, filtered.condition);
-    this.#cursor = scan.open(filtered.table, {
-      colIds,
-      columns,
-      from,
-      to,
-      descending: fragment.descending,
-    });
+    this.#cursor = scan.open(filtered.table, specOf(fragment));
   }
 
   /** Time of the next row. */
@@ -117,8 +114,12 @@ export function* runOrdered(
   const columns = fragment.scan.columns.length + 1;
   const rowBytes = columns * 8 + rowCostOf(fragment).units;
   let heldRows = 0;
+  const tables = tablesOfFragment(fragment, scan, slice);
+  const reach = (fragment.limit ?? fragment.tableLimit) === undefined ? 'all' : 'start';
   try {
-    for (const filtered of tablesOfFragment(fragment, scan, slice)) {
+    for (const filtered of prefetchedTables(tables, scan, () => [
+      { spec: specOf(fragment), reach },
+    ])) {
       if (filtered === undefined) {
         yield undefined;
         continue;

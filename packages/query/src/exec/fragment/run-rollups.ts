@@ -4,7 +4,7 @@
  * that is missing or outdated costs time, and does not change the result. States and rows are added
  * in the order of their times, which counters and `twa` need.
  */
-import type { Vector } from '@tdnode/common';
+import { prefetchedInGroups, type TablePrefetch, type Vector } from '@tdnode/common';
 import type { AggregateFragment, LookBackRange, Program, TimeRange } from '@tdnode/contracts';
 import { grownInts } from '../../functions/aggregator.ts';
 import { NO_INTS } from '../../functions/short-arrays.ts';
@@ -27,6 +27,7 @@ import { StateBlock } from '../aggregate/state-block.ts';
 import type { QueryMemory } from '../host/query-memory.ts';
 import { BLOCK_UNITS, Slice } from '../host/slice.ts';
 import { RangeBlocks, type ColumnSpec } from '../scan/range-blocks.ts';
+import { prefetchTables } from '../scan/prefetched-tables.ts';
 import { tablesOfFragment, type FilteredTable } from '../scan/table-list.ts';
 import { ROLLUP_CHUNK_TABLES } from '../../tuning/thresholds.ts';
 
@@ -118,16 +119,37 @@ class RollupReader {
     if (this.#range.from > this.#range.to) return;
     let stateTables: ReadonlyMap<number, ScanTable>[] | undefined;
     const all = chunk.map(({ table }) => table);
-    for (const filtered of chunk) {
+    const statesOfAll = (): ReadonlyMap<number, ScanTable>[] =>
+      (stateTables ??= this.#sources.map((source) => source.tablesOf(all)));
+    const tables = prefetchedInGroups(chunk, (group) => this.#prefetch(group, statesOfAll));
+    for (const filtered of tables) {
+      if (filtered === undefined) {
+        yield undefined;
+        continue;
+      }
       const isAnswered =
         this.#run.edge === 'newest' &&
         ((yield* this.#addLatest(filtered.table)) || this.#addNewestRows(filtered));
-      if (!isAnswered) {
-        stateTables ??= this.#sources.map((source) => source.tablesOf(all));
-        yield* this.#addTable(filtered, stateTables);
-      }
+      if (!isAnswered) yield* this.#addTable(filtered, statesOfAll());
       yield* this.#spend(BLOCK_UNITS);
     }
+  }
+
+  /** Loads the newest raw rows if those are likely to answer, and otherwise the states. */
+  #prefetch(
+    group: readonly FilteredTable[],
+    statesOfAll: () => readonly ReadonlyMap<number, ScanTable>[],
+  ): TablePrefetch[] {
+    const tables = group.map(({ table }) => table);
+    if (this.#run.edge === 'newest') {
+      const spec = { ...this.#rawSpec, ...this.#range, descending: true };
+      return prefetchTables(tables, this.#scan, { spec, reach: 'start' });
+    }
+    return this.#sources.flatMap((source, i) => {
+      const states = tables.flatMap(({ uid }) => statesOfAll()[i]!.get(uid) ?? []);
+      const spec = { ...source.spec, ...this.#range, descending: false };
+      return prefetchTables(states, this.#stateScan, { spec, reach: 'all' });
+    });
   }
 
   *finish(): Steps {

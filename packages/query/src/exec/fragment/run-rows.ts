@@ -6,6 +6,7 @@ import type { Scan, ScanBlock, ScanSpec } from '../../scan.ts';
 import type { QueryMemory } from '../host/query-memory.ts';
 import { BLOCK_UNITS, Slice } from '../host/slice.ts';
 import { NearSearch } from '../scan/near-ranges.ts';
+import { prefetchedTables } from '../scan/prefetched-tables.ts';
 import { orderedTables, type FilteredTable } from '../scan/table-list.ts';
 
 interface Run {
@@ -41,7 +42,10 @@ export function* runRows(
     left: fragment.limit ?? Infinity,
     leftOfTable: 0,
   };
-  for (const table of orderedTables(fragment, scan, { memory, slice: run.slice })) {
+  const tables = orderedTables(fragment, scan, { memory, slice: run.slice });
+  const endsEarly = (fragment.limit ?? fragment.tableLimit ?? fragment.near) !== undefined;
+  const read = { spec: run.spec, reach: endsEarly ? 'start' : 'all' } as const;
+  for (const table of prefetchedTables(tables, scan, () => [read])) {
     if (run.left <= 0) break;
     if (table === undefined) yield undefined;
     else yield* runTable(run, table, scan);

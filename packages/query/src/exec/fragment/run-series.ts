@@ -5,14 +5,16 @@ import { isNull, wideValue } from '../../functions/cells.ts';
 import { findFunction } from '../../functions/table.ts';
 import { BlockRowsFinder, type SelectedRows } from '../../operators/block-rows.ts';
 import { Projector } from '../../operators/project.ts';
-import type { Scan, ScanBlock } from '../../scan.ts';
+import type { Scan, ScanBlock, ScanSpec } from '../../scan.ts';
 import { inputOf } from '../aggregate/block-inputs.ts';
 import { BLOCK_UNITS, Slice } from '../host/slice.ts';
+import { prefetchedTables } from '../scan/prefetched-tables.ts';
 import { tablesOfFragment, type FilteredTable } from '../scan/table-list.ts';
 
 interface Run {
   readonly fragment: SeriesFragment;
   readonly scan: Scan;
+  readonly spec: ScanSpec;
   readonly projector: Projector;
   readonly slice: Slice;
 }
@@ -26,15 +28,18 @@ export function* runSeries(
   fragment: SeriesFragment,
   scan: Scan,
 ): Generator<Uint8Array | undefined> {
-  const { columns } = fragment.scan;
+  const { columns, from, to } = fragment.scan;
   // The series results follow the table's columns.
   const outputs = fragment.outputs.map((output): RowOutput =>
     output.kind === 'series' ? { kind: 'column', index: columns.length + output.index } : output,
   );
   const made = fragment.types.map((type) => ({ colId: 0, type }));
   const projector = new Projector(outputs, [...columns, ...made]);
-  const run: Run = { fragment, scan, projector, slice: new Slice() };
-  for (const filtered of tablesOfFragment(fragment, scan, run.slice))
+  const spec = { colIds: columns.map(({ colId }) => colId), columns, from, to, descending: false };
+  const run: Run = { fragment, scan, spec, projector, slice: new Slice() };
+  const tables = tablesOfFragment(fragment, scan, run.slice);
+  const reach = fragment.limit === undefined ? 'all' : 'start';
+  for (const filtered of prefetchedTables(tables, scan, () => [{ spec, reach }]))
     if (filtered === undefined) yield undefined;
     else yield* runTable(run, filtered);
   if (projector.rows > 0) yield projector.take();
@@ -43,12 +48,10 @@ export function* runSeries(
 function* runTable(run: Run, filtered: FilteredTable): Generator<Uint8Array | undefined> {
   const { fragment, scan, projector, slice } = run;
   const { functions } = fragment;
-  const { columns, from, to } = fragment.scan;
   const finder = new BlockRowsFinder(fragment.scan, filtered.condition);
   const series = functions.map((call) => findFunction(call.name)!.start!(call));
   const values = projector.valuesOf(filtered.table);
-  const colIds = columns.map((column) => column.colId);
-  const cursor = scan.open(filtered.table, { colIds, columns, from, to, descending: false });
+  const cursor = scan.open(filtered.table, run.spec);
   let left = fragment.limit ?? Infinity;
   let seen = 0;
   try {

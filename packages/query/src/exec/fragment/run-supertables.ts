@@ -4,6 +4,7 @@ import { BlockRowsFinder } from '../../operators/block-rows.ts';
 import { sliceBatch } from '../../operators/vectors.ts';
 import type { Scan, ScanSpec, ScanTable } from '../../scan.ts';
 import { BLOCK_UNITS, Slice } from '../host/slice.ts';
+import { prefetchedTables } from '../scan/prefetched-tables.ts';
 import { tablesOfFragment } from '../scan/table-list.ts';
 
 /** A frame is sent once it has this size. */
@@ -38,7 +39,8 @@ export function* runSupertables(
     for (const stableUid of uids) {
       if (slice.spend(BLOCK_UNITS)) yield undefined;
       const tables = { kind: 'children', stableUid } as const;
-      for (const one of tablesOfFragment({ tables, filter }, scan, slice))
+      const listed = tablesOfFragment({ tables, filter }, scan, slice);
+      for (const one of prefetchedTables(listed, scan, () => [{ spec, reach: 'all' }]))
         if (one === undefined) yield undefined;
         else {
           const values = tags.map(({ colId }) => one.table.tag(colId));

@@ -15,11 +15,12 @@ import {
   type BlockRows,
 } from '../../operators/project.ts';
 import type { SortColumn } from '../../physical/nodes.ts';
-import type { Scan, ScanBlock, ScanSpec } from '../../scan.ts';
+import type { BlockSummary, Scan, ScanBlock, ScanSpec } from '../../scan.ts';
 import { SortBuffer } from '../../sort/sort-buffer.ts';
 import { TopFilter, hasNullsFirst } from '../../sort/top-filter.ts';
 import type { QueryMemory } from '../host/query-memory.ts';
 import { BLOCK_UNITS, Slice } from '../host/slice.ts';
+import { prefetchedTables, type TableRead } from '../scan/prefetched-tables.ts';
 import { tablesOfFragment, type FilteredTable } from '../scan/table-list.ts';
 import { unorderedMarker } from '../rows/unordered.ts';
 import { MAX_TOP_BYTES } from '../../tuning/thresholds.ts';
@@ -50,7 +51,8 @@ export function* runTop(
 ): Steps {
   if (top.count < 1) return;
   const run = new TopRun(fragment, top, memory.claim());
-  for (const table of tablesOfFragment(fragment, scan, run.slice))
+  const tables = tablesOfFragment(fragment, scan, run.slice);
+  for (const table of prefetchedTables(tables, scan, () => [run.tableRead]))
     if (table === undefined) yield undefined;
     else yield* run.read(table, scan);
   yield* run.finish();
@@ -83,9 +85,23 @@ class TopRun {
     this.#finder = new BlockRowsFinder(scan);
     this.#projector = new Projector(outputs, columns);
     this.#buffer = new SortBuffer({ keys, types });
-    this.#spec = { colIds: columns.map(({ colId }) => colId), columns, from, to, descending };
+    const colIds = columns.map(({ colId }) => colId);
+    const needsRows = (block: BlockSummary): boolean => !this.#excludes(block);
+    this.#spec = { colIds, columns, from, to, descending, needsRows };
     this.#isReadInOrder = isByTime || ofRows === undefined;
     this.#mustSort = fragment.order === 'time';
+  }
+
+  get tableRead(): TableRead {
+    return { spec: this.#spec, reach: this.#isReadInOrder ? 'start' : 'all' };
+  }
+
+  /** Whether the threshold rules out a block, whichever table it has. */
+  #excludes(block: BlockSummary): boolean {
+    return this.#filter.excludes((key) => {
+      const output = this.#fragment.outputs[key.column]!;
+      return isOfTable(output) ? undefined : bestOfBlock(key, output, block);
+    });
   }
 
   *read({ table, condition }: FilteredTable, scan: Scan): Steps {
@@ -182,7 +198,11 @@ function isOfTable({ kind }: RowOutput): boolean {
 }
 
 /** A value that no row of the block precedes in the key; undefined without statistics. */
-function bestOfBlock(key: SortColumn, output: RowOutput, block: ScanBlock): TagValue | undefined {
+function bestOfBlock(
+  key: SortColumn,
+  output: RowOutput,
+  block: BlockSummary,
+): TagValue | undefined {
   if (output.kind !== 'column') return key.descending ? block.tsLast : block.tsFirst;
   const stats = block.stats(output.index);
   if (stats === undefined) return undefined;

@@ -1,4 +1,4 @@
-import { workDone } from '@tdnode/common';
+import { isDiskWaitDue, workDone } from '@tdnode/common';
 
 const UNITS_PER_SLICE = 200_000;
 const FIRST_UNITS = UNITS_PER_SLICE / 32;
@@ -22,12 +22,12 @@ export class Slice {
   #units = FIRST_UNITS;
   #left = FIRST_UNITS;
 
-  /** Counts work. Returns true, and starts a new slice, if this one is used up. */
+  /** Counts work. Returns true if the slice is used up, which starts a new one, or the fragment must wait for a disk. */
   spend(units: number): boolean {
     const metered = workDone();
     this.#left -= units + metered - meteredBefore;
     meteredBefore = metered;
-    if (this.#left > 0) return false;
+    if (this.#left > 0) return isDiskWaitDue();
     this.#units = Math.min(UNITS_PER_SLICE, this.#units * 2);
     this.#left = this.#units;
     return true;

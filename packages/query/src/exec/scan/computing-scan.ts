@@ -1,3 +1,4 @@
+import type { Reach, TablePrefetch } from '@tdnode/common';
 import type { Condition, Program, ScanColumn } from '@tdnode/contracts';
 import { readsTable, storedColumns } from '../../scalar/program.ts';
 import { Temporaries } from '../../scalar/temporaries.ts';
@@ -76,6 +77,10 @@ class ComputingScan extends ForwardingScan {
     };
   }
 
+  override prefetch(tids: Uint32Array, spec: ScanSpec, reach: Reach): TablePrefetch | undefined {
+    return super.prefetch(tids, this.#storedSpec(spec), reach);
+  }
+
   /** Undefined if a program reads tags or the name, which differ within a block of many tables. */
   get sets(): TableSets | undefined {
     const { sets } = this.scan;
@@ -105,7 +110,7 @@ class ComputingScan extends ForwardingScan {
 
   #storedSpec(spec: ScanSpec): ScanSpec {
     const { colIds, columns } = this.#stored;
-    return { ...spec, colIds, columns, nullsOnly: undefined };
+    return { ...spec, colIds, columns, nullsOnly: undefined, needsRows: undefined };
   }
 
   #contextOf(table: ScanTable, spec: ScanSpec): BlockContext {

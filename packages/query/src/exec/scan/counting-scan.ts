@@ -1,5 +1,5 @@
-import { decodeBatch, encodeBatch } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
+import { currentPrefetcher, decodeBatch, encodeBatch } from '@tdnode/common';
+import type { DiskReads, Vector } from '@tdnode/common';
 import type {
   BlockCursor,
   ColumnStats,
@@ -13,7 +13,7 @@ import type {
 import { ForwardingScan, withOwnBatches } from './forwarding-scan.ts';
 
 /** What one fragment read. */
-export interface ScanCounts {
+export interface ScanCounts extends DiskReads {
   /** Tables whose rows were read or counted. */
   readonly tables: number;
   /** Tables served from their latest values. */
@@ -25,13 +25,15 @@ export interface ScanCounts {
   readonly rows: number;
 }
 
-/** The fields of `ScanCounts`, in wire order. */
+/** The fields of `ScanCounts`, in wire order. Releases before 0.7.0 send and read only the first five. */
 const COUNT_FIELDS = [
   'tables',
   'newestRows',
   'blocks',
   'pruned',
   'rows',
+  'diskBytes',
+  'diskWaitMs',
 ] as const satisfies readonly (keyof ScanCounts)[];
 
 /** A scan that counts what is read through it, for `explain analyze`. */
@@ -43,13 +45,17 @@ export class CountingScan extends ForwardingScan {
   #rows = 0;
   readonly sets = this.scan.sets && this.#countedSets(this.scan.sets);
 
+  /** Must be called by the running fragment. */
   counts(): ScanCounts {
+    const { diskBytes = 0, diskWaitMs = 0 } = currentPrefetcher() ?? {};
     return {
       tables: this.#tables,
       newestRows: this.#newestRows,
       blocks: this.#blocks,
       pruned: this.#blocks - this.#decoded,
       rows: this.#rows,
+      diskBytes,
+      diskWaitMs,
     };
   }
 
@@ -152,13 +158,9 @@ export function encodeCounts(counts: ScanCounts): Uint8Array {
 /** The inverse of `encodeCounts`. */
 export function decodeCounts(bytes: Uint8Array): ScanCounts {
   const { columns } = decodeBatch(bytes);
-  const numbers = columns.map((column) => (column.kind === 'f64' ? column.data[0]! : 0));
-  const [tables, newestRows, blocks, pruned, rows] = numbers as [
-    number,
-    number,
-    number,
-    number,
-    number,
-  ];
-  return { tables, newestRows, blocks, pruned, rows };
+  const entries = COUNT_FIELDS.map((field, i) => {
+    const column = columns[i];
+    return [field, column?.kind === 'f64' ? column.data[0]! : 0];
+  });
+  return Object.fromEntries(entries) as Record<keyof ScanCounts, number>;
 }

@@ -1,4 +1,5 @@
 /** The base class of scan decorators. It forwards every call to the wrapped scan, but offers no sets of tables. */
+import type { Reach, TablePrefetch } from '@tdnode/common';
 import type { FeedPosition, TimeRange } from '@tdnode/contracts';
 import type { BlockCursor, Scan, ScanSpec, ScanTable, TableSets, TagTest } from '../../scan.ts';
 
@@ -23,6 +24,10 @@ export class ForwardingScan implements Scan {
 
   open(table: ScanTable, spec: ScanSpec): BlockCursor {
     return this.scan.open(table, spec);
+  }
+
+  prefetch(tids: Uint32Array, spec: ScanSpec, reach: Reach): TablePrefetch | undefined {
+    return this.scan.prefetch?.(tids, spec, reach);
   }
 
   retention(schemaUid: number): ReturnType<NonNullable<Scan['retention']>> {

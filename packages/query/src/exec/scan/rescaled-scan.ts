@@ -1,4 +1,11 @@
-import { SqlType, type CodedColumn, type TagValue, type Vector } from '@tdnode/common';
+import {
+  SqlType,
+  type CodedColumn,
+  type Reach,
+  type TablePrefetch,
+  type TagValue,
+  type Vector,
+} from '@tdnode/common';
 import type { FeedPosition, Rescaling, TableSelector, TimeRange } from '@tdnode/contracts';
 import { ColumnBuilder } from '../../column-builder.ts';
 import { valueOf } from '../../functions/cells.ts';
@@ -50,7 +57,7 @@ export class RescaledScan extends ForwardingScan {
 
   override open(table: ScanTable, spec: ScanSpec): BlockCursor {
     const times = this.#times;
-    const cursor = this.scan.open(storedTable(table), { ...spec, ...times.within(spec) });
+    const cursor = this.scan.open(storedTable(table), this.#storedSpec(spec));
     return {
       next: () => {
         const block = cursor.next();
@@ -58,6 +65,10 @@ export class RescaledScan extends ForwardingScan {
       },
       close: () => cursor.close(),
     };
+  }
+
+  override prefetch(tids: Uint32Array, spec: ScanSpec, reach: Reach): TablePrefetch | undefined {
+    return super.prefetch(tids, this.#storedSpec(spec), reach);
   }
 
   override retention(schemaUid: number): ReturnType<ForwardingScan['retention']> {
@@ -78,6 +89,11 @@ export class RescaledScan extends ForwardingScan {
   override countRows(table: ScanTable, from: number, to: number): number | undefined {
     const range = this.#times.within({ from, to });
     return this.scan.countRows(storedTable(table), range.from, range.to);
+  }
+
+  /** `needsRows` would be shown the stored times. */
+  #storedSpec(spec: ScanSpec): ScanSpec {
+    return { ...spec, ...this.#times.within(spec), needsRows: undefined };
   }
 
   #withFinerTags(table: ScanTable): ScanTable {
