@@ -13,6 +13,11 @@ export class FairQueue<User, Item> {
     else list.push(item);
   }
 
+  /** Puts an item before the user's others. */
+  unshift(user: User, item: Item): void {
+    this.#lists.set(user, [item, ...(this.#lists.get(user) ?? [])]);
+  }
+
   shift(): Item | undefined {
     for (const [user, list] of this.#lists) {
       this.#lists.delete(user);

@@ -8,9 +8,11 @@ const MAP_SHARED = 1;
 const MAP_FAILED = -1;
 /** The bit in `mincore`'s byte for a page that says whether it is cached. */
 const RESIDENT = 1;
+/** Asking about this many more bytes takes about as long as another call. */
+const CALL_BYTES = 512 << 10;
 
 /** The values of `posix_fadvise`. */
-export const Advice = { random: 1, dontNeed: 4 } as const;
+export const Advice = { random: 1, willNeed: 3, dontNeed: 4 } as const;
 
 /** Bytes `[from, to)` of a file. */
 export interface Span {
@@ -18,9 +20,15 @@ export interface Span {
   readonly to: number;
 }
 
+/** `mincore`'s byte for each page from the position `start` on. */
+interface PageMap {
+  readonly start: number;
+  readonly pages: Uint8Array;
+}
+
 type Address = number | bigint;
 
-/** Asks which pages of a file are cached, and advises the kernel. No call waits for a disk. */
+/** Asks which pages of a file are cached, and advises the kernel. No call waits for data. */
 export class CacheCalls {
   readonly advise: (descriptor: number, position: number, length: number, advice: number) => number;
   readonly #mmap: (...parameters: number[]) => Address;
@@ -49,20 +57,31 @@ export class CacheCalls {
     }
   }
 
-  /** The parts of a span that are not cached, or undefined if the kernel does not tell. */
-  missingSpans(descriptor: number, span: Span): Span[] | undefined {
+  /** For each span, its whole pages that are not cached. Undefined if the kernel does not tell. */
+  missingSpans(descriptor: number, spans: readonly Span[]): Span[][] | undefined {
     this.#isTruthful ??= this.#testTruth(descriptor);
-    return this.#isTruthful === true ? this.#askKernel(descriptor, span) : undefined;
+    if (this.#isTruthful !== true) return undefined;
+    const from = Math.min(...spans.map((span) => span.from));
+    const to = Math.max(...spans.map((span) => span.to));
+    const isCompact = to - from <= spans.length * CALL_BYTES;
+    const shared = isCompact ? this.#askKernel(descriptor, { from, to }) : undefined;
+    const missing: Span[][] = [];
+    for (const span of spans) {
+      const map = shared ?? this.#askKernel(descriptor, span);
+      if (map === undefined) return undefined;
+      missing.push(this.#missingIn(map, span));
+    }
+    return missing;
   }
 
   /** Some sandboxes call every page cached, even one beyond the end of the file. */
   #testTruth(descriptor: number): boolean | undefined {
     const from = 2 * fstatSync(descriptor).size + 2 ** 30;
-    const missing = this.#askKernel(descriptor, { from, to: from + 1 });
-    return missing && missing.length > 0;
+    const map = this.#askKernel(descriptor, { from, to: from + 1 });
+    return map && (map.pages[0]! & RESIDENT) === 0;
   }
 
-  #askKernel(descriptor: number, { from, to }: Span): Span[] | undefined {
+  #askKernel(descriptor: number, { from, to }: Span): PageMap | undefined {
     const pageBytes = this.#pageBytes;
     const start = from - (from % pageBytes);
     const pages = new Uint8Array(Math.ceil((to - start) / pageBytes));
@@ -70,12 +89,16 @@ export class CacheCalls {
     if (address === MAP_FAILED) return undefined;
     const hasFailed = this.#mincore(address, to - start, pages) !== 0;
     this.#munmap(address, to - start);
-    if (hasFailed) return undefined;
+    return hasFailed ? undefined : { start, pages };
+  }
 
+  #missingIn({ start, pages }: PageMap, { from, to }: Span): Span[] {
+    const pageBytes = this.#pageBytes;
+    const end = Math.ceil((to - start) / pageBytes);
     const missing: Span[] = [];
-    for (let page = 0; page < pages.length; page++) {
+    for (let page = Math.floor((from - start) / pageBytes); page < end; page++) {
       const first = page;
-      while (page < pages.length && (pages[page]! & RESIDENT) === 0) page++;
+      while (page < end && (pages[page]! & RESIDENT) === 0) page++;
       if (page > first)
         missing.push({ from: start + first * pageBytes, to: start + page * pageBytes });
     }

@@ -22,13 +22,17 @@ export interface WantedRange extends FileRange {
  * error: the read meets the same one, and its caller knows what it means.
  */
 export interface FileCache {
-  /** Whether a read would not wait for the disk. Undefined if the system cannot tell. */
-  has(range: FileRange): boolean | undefined;
+  /** Those ranges of one file whose read would wait for the disk. Undefined if the system cannot tell. */
+  uncached<Range extends FileRange>(ranges: readonly Range[]): Range[] | undefined;
   /**
-   * Reads at most `MAX_LOAD_BYTES` into the cache, on another thread. `done` is called from the event
-   * loop with the parts that were missing, or with undefined if the system cannot tell.
+   * Brings ranges of one file into the cache, at most `MAX_LOAD_BYTES` in all, and waits for them on
+   * another thread. `done` is called from the event loop with the parts that were missing, or with
+   * undefined if the system cannot tell.
    */
-  load(range: WantedRange, done: (missing: readonly FileRange[] | undefined) => void): void;
+  load(
+    ranges: readonly WantedRange[],
+    done: (missing: readonly FileRange[] | undefined) => void,
+  ): void;
   /** Takes a range out of the cache, if the system allows it. */
   evict(range: FileRange): void;
   /** Whether the process has read from a disk since the last call. Network file systems may not say so. */

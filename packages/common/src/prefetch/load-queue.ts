@@ -1,10 +1,16 @@
 import { FairQueue } from '../accounts/fair-queue.ts';
 import type { Clock } from '../clock/clock.ts';
 import type { DiskHealth } from '../disks/disk-health.ts';
-import type { FileCache, FileRange, WantedRange } from './file-cache.ts';
+import { MAX_LOAD_BYTES, type FileCache, type FileRange, type WantedRange } from './file-cache.ts';
 
 /** Background loads that run at once if no query needs the disk. One always may, so that no job starves. */
 const MAX_BACKGROUND_LOADS = 4;
+/**
+ * A load takes more small ranges, up to this many, as long as loads take less than `QUICK_LOAD_MS`.
+ * So a fast disk gets a deep queue, while on a slow one no sync and no short query waits behind it.
+ */
+const MAX_LOAD_RANGES = 8;
+const QUICK_LOAD_MS = 25;
 /** After a read from a disk, reads are checked beforehand for this long. */
 const WARY_MS = 10_000;
 /** Load numbers wrap at this, to fit their cell in `DiskHealth`. */
@@ -13,13 +19,23 @@ const MAX_LOAD_NUMBER = 2 ** 30;
 /** Whether a user waits for a read. */
 export type ReadPriority = 'query' | 'background';
 
-/** One request to a disk. */
-export interface Load {
+/** Ranges of one file that are wanted. None is longer than `MAX_LOAD_BYTES`. */
+export interface FileLoads {
   /** Owners take turns. */
   readonly owner: { readonly priority: ReadPriority };
-  readonly range: WantedRange;
-  /** As for `FileCache.load`. */
-  readonly done: (missing: readonly FileRange[] | undefined) => void;
+  readonly ranges: readonly WantedRange[];
+  /** Called for each load that the ranges are divided into. */
+  readonly onLoaded: (load: FinishedLoad) => void;
+}
+
+/** The outcome of one load. */
+export interface FinishedLoad {
+  /** How many ranges it had. */
+  readonly ranges: number;
+  /** The parts that are known to have come from the disk. */
+  readonly missing: readonly FileRange[];
+  /** Their bytes. All bytes count if the system cannot tell. */
+  readonly diskBytes: number;
 }
 
 /** The dependencies and settings of a `LoadQueue`. */
@@ -43,11 +59,6 @@ interface RunningLoad {
   readonly disk: DiskHealth | undefined;
 }
 
-/** The bytes that a load has read from the disk. All count if the system cannot tell. */
-export function diskBytesOf(range: FileRange, missing: readonly FileRange[] | undefined): number {
-  return missing?.reduce((sum, { length }) => sum + length, 0) ?? range.length;
-}
-
 /** Runs the loads of one thread, a few at a time. Queries go first. It is used through `Prefetcher`. */
 export class LoadQueue {
   readonly cache: FileCache;
@@ -57,12 +68,13 @@ export class LoadQueue {
   coldReaders = 0;
   readonly #slots: number;
   readonly #disks: LoadQueueOptions['disks'];
-  readonly #waiting: Record<ReadPriority, FairQueue<Load['owner'], Load>> = {
+  readonly #waiting: Record<ReadPriority, FairQueue<FileLoads['owner'], FileLoads>> = {
     query: new FairQueue(),
     background: new FairQueue(),
   };
   /** Oldest first. */
   readonly #running: RunningLoad[] = [];
+  #rangesPerLoad = 1;
   #lastNumber = 0;
   #waryUntil = -Infinity;
 
@@ -83,13 +95,13 @@ export class LoadQueue {
     return this.#disks?.of(path);
   }
 
-  add(load: Load): void {
-    this.#waiting[load.owner.priority].push(load.owner, load);
+  add(loads: FileLoads): void {
+    this.#waiting[loads.owner.priority].push(loads.owner, loads);
     this.#startLoads();
   }
 
   /** Drops the loads of an owner that have not started. */
-  cancel(owner: Load['owner']): void {
+  cancel(owner: FileLoads['owner']): void {
     this.#waiting[owner.priority].removeAll(owner);
   }
 
@@ -102,13 +114,23 @@ export class LoadQueue {
 
   #startLoads(): void {
     while (this.#running.length < this.#slots) {
-      const load = this.#nextLoad();
-      if (load === undefined) return;
-      this.#start(load);
+      const loads = this.#nextFile();
+      if (loads === undefined) return;
+      const { owner, ranges } = loads;
+      const count = this.#rangesToTake(ranges);
+      if (count < ranges.length)
+        this.#waiting[owner.priority].unshift(owner, { ...loads, ranges: ranges.slice(count) });
+      this.#start({ ...loads, ranges: ranges.slice(0, count) });
     }
   }
 
-  #nextLoad(): Load | undefined {
+  #rangesToTake(ranges: readonly FileRange[]): number {
+    let count = Math.min(ranges.length, this.#rangesPerLoad);
+    while (bytesOf(ranges.slice(0, count)) > MAX_LOAD_BYTES) count--;
+    return count;
+  }
+
+  #nextFile(): FileLoads | undefined {
     const { query, background } = this.#waiting;
     const inBackground = this.#running.filter(({ priority }) => priority === 'background').length;
     const forQueries = this.#running.length - inBackground;
@@ -118,25 +140,32 @@ export class LoadQueue {
     return forQueries === 0 && inBackground < MAX_BACKGROUND_LOADS ? background.shift() : undefined;
   }
 
-  #start({ owner, range, done }: Load): void {
+  #start({ owner, ranges, onLoaded }: FileLoads): void {
     this.#lastNumber = (this.#lastNumber % MAX_LOAD_NUMBER) + 1;
-    const disk = this.diskOf(range.path);
+    const disk = this.diskOf(ranges[0]!.path);
     const running = { number: this.#lastNumber, priority: owner.priority, disk };
     const began = this.clock.monotonic();
     this.#running.push(running);
     this.#markOldest(disk);
-    this.cache.load(range, (missing) => {
+    this.cache.load(ranges, (missing) => {
       const now = this.clock.monotonic();
-      const bytes = diskBytesOf(range, missing);
-      if (bytes > 0) {
+      const diskBytes = bytesOf(missing ?? ranges);
+      if (diskBytes > 0) {
         this.#waryUntil = now + WARY_MS;
-        disk?.countRead(bytes, now - began);
+        disk?.countRead(diskBytes, now - began);
+        // A system that does not tell what is cached takes no advice either.
+        this.#adaptDepth(missing !== undefined && now - began < QUICK_LOAD_MS);
       }
       this.#running.splice(this.#running.indexOf(running), 1);
       this.#markOldest(disk);
       this.#startLoads();
-      done(missing);
+      onLoaded({ ranges: ranges.length, missing: missing ?? [], diskBytes });
     });
+  }
+
+  #adaptDepth(mayGrow: boolean): void {
+    const ranges = mayGrow ? this.#rangesPerLoad + 1 : Math.ceil(this.#rangesPerLoad / 2);
+    this.#rangesPerLoad = Math.min(MAX_LOAD_RANGES, ranges);
   }
 
   /** Shows the watchdog which load has waited longest for a disk. */
@@ -144,4 +173,8 @@ export class LoadQueue {
     const oldest = this.#running.find((load) => load.disk === disk);
     disk?.markLoad(this.#disks!.thread, oldest?.number ?? 0);
   }
+}
+
+function bytesOf(ranges: readonly FileRange[]): number {
+  return ranges.reduce((sum, { length }) => sum + length, 0);
 }

@@ -26,7 +26,7 @@ export class NodeFileCache implements FileCache {
   /** Null if there are none. */
   #openedCalls: CacheCalls | null | undefined;
   /** All loads read into this buffer, and nothing reads from it. */
-  #discarded: Uint8Array | undefined;
+  #discarded = new Uint8Array(0);
   #diskReads = process.resourceUsage().fsRead;
 
   constructor(openCalls = (): CacheCalls | undefined => CacheCalls.open()) {
@@ -38,39 +38,57 @@ export class NodeFileCache implements FileCache {
     return this.#openedCalls;
   }
 
-  has(range: FileRange): boolean | undefined {
+  uncached<Range extends FileRange>(ranges: readonly Range[]): Range[] | undefined {
     if (this.#calls === null) return undefined;
-    const missing = withFile(range.path, (descriptor) => this.#missingParts(descriptor, range));
-    return missing && missing.length === 0;
+    const missing = withFile(ranges[0]!.path, (descriptor) =>
+      this.#missingParts(descriptor, ranges),
+    );
+    return missing && ranges.filter((_, i) => missing[i]!.length > 0);
   }
 
-  load(range: WantedRange, done: LoadDone): void {
-    const read = (descriptor: number | undefined): void => {
+  load(ranges: readonly WantedRange[], done: LoadDone): void {
+    const { path, isUnopened = false } = ranges[0]!;
+    const load = (descriptor: number | undefined): void => {
       if (descriptor === undefined) setImmediate(done, []);
-      else this.#read(descriptor, range, done);
+      else this.#loadFrom(descriptor, ranges, done);
     };
-    if (range.isUnopened !== true) return read(tryOpen(range.path));
-    fs.open(range.path, 'r', (error, descriptor) => read(error === null ? descriptor : undefined));
+    if (!isUnopened) return load(tryOpen(path));
+    fs.open(path, 'r', (error, descriptor) => load(error === null ? descriptor : undefined));
   }
 
-  /** Reads from the first missing byte to the last, and closes the file. */
-  #read(descriptor: number, range: FileRange, done: LoadDone): void {
-    const missing = this.#missingParts(descriptor, range);
-    if (missing?.length === 0) {
-      fs.closeSync(descriptor);
-      setImmediate(done, missing);
-      return;
-    }
-    const first = missing?.[0] ?? range;
-    const last = missing?.at(-1) ?? range;
-    const position = Math.max(range.position, first.position);
-    const length = Math.min(range.position + range.length, last.position + last.length) - position;
+  /**
+   * The first range is read. The others are requested by advice, which takes a fifth of the CPU
+   * time and no thread. They travel side by side, so they have usually arrived with the first.
+   */
+  #loadFrom(descriptor: number, ranges: readonly FileRange[], done: LoadDone): void {
+    const missing = this.#missingParts(descriptor, ranges);
+    const wanted = missing === undefined ? ranges : envelopesOf(missing);
     // Otherwise the kernel would read ahead of each range, and cut a long one into several requests.
     this.#calls?.advise(descriptor, 0, 0, Advice.random);
-    this.#discarded ??= new Uint8Array(MAX_LOAD_BYTES);
-    fs.read(descriptor, this.#discarded, 0, length, position, (error) => {
+    for (const { position, length } of wanted.slice(1))
+      this.#calls?.advise(descriptor, position, length, Advice.willNeed);
+    this.#readAll(descriptor, wanted, (hasFailed) => {
       fs.closeSync(descriptor);
-      done(error === null ? missing : []);
+      done(hasFailed ? [] : missing?.flat());
+    });
+  }
+
+  /** Reads one range after another, except those that arrive meanwhile. */
+  #readAll(
+    descriptor: number,
+    ranges: readonly FileRange[],
+    done: (hasFailed: boolean) => void,
+  ): void {
+    const [first, ...rest] = ranges;
+    if (first === undefined) return void setImmediate(done, false);
+    // Whole pages may be a little longer than a load.
+    if (this.#discarded.length < first.length) this.#discarded = new Uint8Array(2 * MAX_LOAD_BYTES);
+    fs.read(descriptor, this.#discarded, 0, first.length, first.position, (error) => {
+      if (error !== null || rest.length === 0) return done(error !== null);
+      const missing = this.#missingParts(descriptor, rest);
+      const left = missing === undefined ? rest : envelopesOf(missing);
+      if (left.length === 0) done(false);
+      else this.#readAll(descriptor, left, done);
     });
   }
 
@@ -86,12 +104,25 @@ export class NodeFileCache implements FileCache {
     return this.#diskReads > before;
   }
 
-  #missingParts(descriptor: number, range: FileRange): FileRange[] | undefined {
-    const { path, position, length } = range;
+  /** By range. */
+  #missingParts(descriptor: number, ranges: readonly FileRange[]): FileRange[][] | undefined {
+    const { path } = ranges[0]!;
+    const spans = ranges.map(({ position, length }) => ({ from: position, to: position + length }));
     return this.#calls
-      ?.missingSpans(descriptor, { from: position, to: position + length })
-      ?.map(({ from, to }) => ({ path, position: from, length: to - from }));
+      ?.missingSpans(descriptor, spans)
+      ?.map((parts) => parts.map(({ from, to }) => ({ path, position: from, length: to - from })));
   }
+}
+
+/** For each list that has parts, the range from its first part to its last. */
+function envelopesOf(lists: readonly (readonly FileRange[])[]): FileRange[] {
+  return lists
+    .filter((parts) => parts.length > 0)
+    .map((parts) => {
+      const { path, position } = parts[0]!;
+      const last = parts.at(-1)!;
+      return { path, position, length: last.position + last.length - position };
+    });
 }
 
 function tryOpen(path: string): number | undefined {

@@ -4,7 +4,7 @@
  * docs/internals/decisions/0016-cold-reads.md.
  */
 import { MAX_LOAD_BYTES, type FileRange, type WantedRange } from './file-cache.ts';
-import { diskBytesOf, type LoadQueue, type ReadPriority } from './load-queue.ts';
+import type { FinishedLoad, LoadQueue, ReadPriority } from './load-queue.ts';
 
 /** The bytes that all readers of a thread ask for at a time, and the limits for one of them. */
 const THREAD_ROUND_BYTES = 64 << 20;
@@ -134,9 +134,11 @@ export class Prefetcher implements DiskReads {
   load(ranges: readonly WantedRange[], done: (loaded: FileRange[]) => void): void {
     if (this.#isClosed) return;
     const { cache } = this.#queue;
-    const requests = ranges
-      .flatMap(requestsOf)
-      .filter((range) => range.isUnopened === true || cache.has(range) !== true);
+    const files = byFile(ranges.flatMap(requestsOf))
+      .map((ofFile) =>
+        ofFile[0]!.isUnopened === true ? ofFile : (cache.uncached(ofFile) ?? ofFile),
+      )
+      .filter((ofFile) => ofFile.length > 0);
     const loaded: FileRange[] = [];
     const finish = (): void => {
       if (this.#isClosed) return;
@@ -145,18 +147,17 @@ export class Prefetcher implements DiskReads {
       this.#reviewWaits();
     };
     this.#loading++;
-    if (requests.length === 0) return this.#queue.soon(finish);
+    if (files.length === 0) return this.#queue.soon(finish);
 
-    let left = requests.length;
-    for (const range of requests) {
-      const onLoaded = (missing: readonly FileRange[] | undefined): void => {
-        this.diskBytes += diskBytesOf(range, missing);
-        loaded.push(...(missing ?? []));
-        if (--left === 0) finish();
-      };
-      this.#lastPath = range.path;
-      this.#queue.add({ owner: this, range, done: onLoaded });
-    }
+    let left = files.reduce((sum, { length }) => sum + length, 0);
+    const onLoaded = (load: FinishedLoad): void => {
+      this.diskBytes += load.diskBytes;
+      loaded.push(...load.missing);
+      left -= load.ranges;
+      if (left === 0) finish();
+    };
+    this.#lastPath = files[0]![0]!.path;
+    for (const ofFile of files) this.#queue.add({ owner: this, ranges: ofFile, onLoaded });
   }
 
   /** Takes loaded bytes out of the cache again, so that they displace nothing that queries use. */
@@ -208,6 +209,15 @@ export class Prefetcher implements DiskReads {
 
 function setCurrent(prefetcher: Prefetcher | undefined): void {
   current = prefetcher;
+}
+
+/** Groups consecutive ranges of the same file. */
+function byFile(ranges: readonly WantedRange[]): WantedRange[][] {
+  const files: WantedRange[][] = [];
+  for (const range of ranges)
+    if (files.at(-1)?.[0]!.path === range.path) files.at(-1)!.push(range);
+    else files.push([range]);
+  return files;
 }
 
 /** Cuts a range into requests of at most `MAX_LOAD_BYTES`. */

@@ -111,14 +111,15 @@ export class SlowDisk implements FileCache {
     }
   }
 
-  has(range: FileRange): boolean | undefined {
-    return this.#options.tellsCached === false ? undefined : this.#missing(range).length === 0;
+  uncached<Range extends FileRange>(ranges: readonly Range[]): Range[] | undefined {
+    if (this.#options.tellsCached === false) return undefined;
+    return ranges.filter((range) => this.#missing(range).length > 0);
   }
 
-  load(range: FileRange, done: Parameters<FileCache['load']>[1]): void {
+  load(ranges: readonly FileRange[], done: Parameters<FileCache['load']>[1]): void {
     this.#later(() => {
-      const missing = this.#fetch(range);
-      if (missing.length > 0) this.requests.push(range);
+      this.requests.push(...ranges.filter((range) => this.#missing(range).length > 0));
+      const missing = ranges.flatMap((range) => this.#fetch(range));
       done(this.#options.tellsCached === false ? undefined : missing);
     });
   }

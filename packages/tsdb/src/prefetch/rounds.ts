@@ -12,7 +12,7 @@ const FIRST_BYTES = 256 << 10;
 const GROWTH = 4;
 /** The most roots or pages, and the most ranges of blocks, in a round. They bound its time on the thread. */
 const MAX_INDEX_READS = 64;
-const MAX_RANGES = 256;
+const MAX_RANGES = 512;
 
 /** Ranges that must have arrived before the next round is planned. */
 export interface Round {
