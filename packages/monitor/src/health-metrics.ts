@@ -59,6 +59,22 @@ const DNODE_METRICS: readonly Definition<DnodeHealth>[] = [
   perDisk('tdnode_disk_errors_total', 'Failed disk operations', (disk) => disk.errors),
   perDisk('tdnode_disk_syncs_total', 'Completed syncs', (disk) => disk.syncs),
   perDisk('tdnode_disk_sync_seconds_total', 'Duration of all syncs', (disk) => disk.syncMs / 1000),
+  perDisk('tdnode_disk_reads_total', "Reads that missed the system's cache", (disk) => disk.reads),
+  perDisk('tdnode_disk_read_bytes_total', 'Bytes of those reads', (disk) => disk.readBytes),
+  perDisk(
+    'tdnode_disk_read_seconds_total',
+    'Duration of those reads',
+    (disk) => disk.readMs / 1000,
+  ),
+  {
+    name: 'tdnode_disk_read_wait_seconds_total',
+    help: 'Time for which queries, background jobs or whole engine threads have waited for those reads',
+    labelNames: ['folder', 'waiter'],
+    samples: ({ disks }) =>
+      disks.flatMap(({ folder, readWaitMs }) =>
+        Object.entries(readWaitMs).map(([waiter, ms]): Sample => [{ folder, waiter }, ms / 1000]),
+      ),
+  },
   perDisk('tdnode_disk_probe_seconds', "The watchdog's last sync", (disk) => disk.probeMs / 1000),
   {
     name: 'tdnode_internal_errors_total',

@@ -45,8 +45,9 @@ export function localDisks(
 }
 
 /** `watchedFileSystem` copies the calls that it does not watch, which would miss those of a class. */
-function withOwnMethods(fs: MemoryFileSystem): FileSystem {
+function withOwnMethods(fs: MemoryFileSystem & Pick<FileSystem, 'loads'>): FileSystem {
   return {
+    ...(fs.loads && { loads: fs.loads }),
     open: (path, mode) => fs.open(path, mode),
     readFile: (path) => fs.readFile(path),
     exists: (path) => fs.exists(path),

@@ -184,8 +184,8 @@ export class Prefetcher implements DiskReads {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    if (!this.#isCold) return;
-    this.#queue.coldReaders--;
+    if (this.#isCold) this.#queue.coldReaders--;
+    if (this.#loading === 0) return;
     this.#queue.cancel(this);
     this.#loading = 0;
     this.#awaited = [];

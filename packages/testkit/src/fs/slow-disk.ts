@@ -23,9 +23,9 @@ export interface SlowDiskOptions {
  * Puts a simulated cache of the operating system before a file system, and counts the reads that
  * miss it. Files are cached until `evictAll`, and so is whatever is written or read afterwards.
  */
-export class SlowDisk implements FileCache {
+export class SlowDisk<Inner extends FileSystem = FileSystem> implements FileCache {
   /** The file system to use. It has `loads`. */
-  readonly fs: FileSystem & { readonly loads: LoadQueue };
+  readonly fs: Inner & { readonly loads: LoadQueue };
   /** The reads for which the thread has waited. */
   blockingReads: FileRange[] = [];
   /** The loads that have reached the disk. */
@@ -41,7 +41,7 @@ export class SlowDisk implements FileCache {
   #hasUsedDisk = false;
   #nowMs = 0;
 
-  constructor(inner: FileSystem, options: SlowDiskOptions = {}) {
+  constructor(inner: Inner, options: SlowDiskOptions = {}) {
     this.#options = options;
     const loads = new LoadQueue({
       cache: this,

@@ -107,7 +107,8 @@ export class Rounds {
 
   *#loadBlocks({ file: number, page }: WantedPage): Generator<Round, void> {
     const file = this.#fileAt(number);
-    const { trustsSpec, maxBytes } = this.#options;
+    const { maxBytes } = this.#options;
+    const trustsSpec = this.#options.trustsSpec && !this.#maySplitBlocks(number);
     const { descending } = this.#region.spec;
     const read = ifReadable(file, () => file.reader().page(page));
     for (const block of read === undefined ? [] : this.#search.blocksOf(read, trustsSpec)) {
@@ -118,6 +119,19 @@ export class Rounds {
       this.#bytesPerRound *= GROWTH;
       yield this.#takeRound();
     }
+  }
+
+  /** A batch scan leaves out of its blocks the tables whose rows overlap those of another file. */
+  #maySplitBlocks(number: number): boolean {
+    const { files, readBy } = this.#region;
+    const { tsFirst, tsLast } = this.#fileAt(number).entry.info;
+    const neighbours = [files[number - 1], files[number + 1]].flatMap(
+      (file) => file?.entry.info ?? [],
+    );
+    return (
+      readBy === 'batches' &&
+      neighbours.some((info) => info.tsFirst <= tsLast && info.tsLast >= tsFirst)
+    );
   }
 
   #takeRound(): Round {

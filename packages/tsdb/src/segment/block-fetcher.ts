@@ -40,6 +40,8 @@ export class BlockFetcher {
    */
   readonly #verified = new Map<number, number>();
 
+  #isPartlyCached = false;
+
   constructor(file: SegmentBytes, cache: PageCache) {
     this.#file = file;
     this.#cache = cache;
@@ -74,9 +76,7 @@ export class BlockFetcher {
   }
 
   #load(buffer: ReadBuffer, offset: number, size: number): void {
-    // A cold query has had only the ranges loaded that it needs.
-    const readsAhead =
-      offset === buffer.to && size < CALL_BYTES && coldPrefetcher()?.priority !== 'query';
+    const readsAhead = this.#mayReadAhead() && offset === buffer.to && size < CALL_BYTES;
     const { capacity } = buffer.memory;
     const needed = Math.max(size, AHEAD_BYTES);
     if (capacity < needed || capacity > 4 * needed) buffer.memory = new AlignedBytes(needed);
@@ -90,6 +90,16 @@ export class BlockFetcher {
       throw new CorruptionError(this.#file.path, offset + got, 'file is truncated inside a block');
     buffer.from = offset;
     buffer.to = offset + got;
+  }
+
+  /**
+   * A cold query has had only its own ranges loaded, so reading beyond them would wait for the disk,
+   * also when the query is repeated. A background job has whole files loaded.
+   */
+  #mayReadAhead(): boolean {
+    const priority = coldPrefetcher()?.priority;
+    if (priority === 'query') this.#isPartlyCached = true;
+    return priority === 'background' || !this.#isPartlyCached;
   }
 
   /**
