@@ -4,6 +4,8 @@
 /** Each is the script of that name in this folder. compare.mjs runs all other names. */
 const SCRIPTS = {
   backup: 'backup, restore and split',
+  cold: 'queries on files that are not cached, and inserts beside them',
+  'cold-cluster': 'inserts into replicas on slow disks, beside scans, a compaction and a backup',
   corrections: 'deletes and updates by value',
   costly: 'costly statements under a memory limit',
   'csv-import': "the shell's import of a large file",

@@ -53,12 +53,13 @@ export const programIn = (root) => path.join(root, 'packages/taosd/bin/taosd');
  */
 export async function startServers(
   dnodes,
-  { port, program = ownProgram(), settings, hasPostgres },
+  { port, program = ownProgram(), settings, hasPostgres, env },
 ) {
   const running = clusters.flatMap((cluster) => cluster.dnodes).length;
   const cluster = await startCluster({
     dnodes,
     program: realpathSync(program),
+    env,
     settings: {
       monitor: 0,
       ...(!hasPostgres && { postgresPort: 0 }),

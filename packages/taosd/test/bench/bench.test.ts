@@ -39,6 +39,18 @@ test('many series are written and counted, beside another build', async () => {
   expect(stdout.match(/ [\d.]+ +[\d.]+ \([\d.]+\)$/gmu)).toHaveLength(5);
 });
 
+test('cold queries have the results of cached ones', async () => {
+  const words = ['cold', '--scale', '0.002'];
+  const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, ...words]);
+  expect(stdout.match(/(?: +[\d.]+){4}$/gmu)).toHaveLength(14);
+});
+
+test('inserts are timed beside cold work in a cluster', async () => {
+  const words = ['cold-cluster', '--scale', '0.002'];
+  const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, ...words]);
+  expect(stdout.match(/(?: +[\d.]+){6}$/gmu)).toHaveLength(5);
+});
+
 test.each([
   [[], 32],
   [['--memtable', '--small-tables', '--only', 'shares'], 2],

@@ -76,7 +76,7 @@ const files = watchedFileSystem(nodeFileSystem, disks, thread);
 const loads = new LoadQueue({
   cache: new NodeFileCache(),
   clock: systemClock,
-  soon: scheduler.soon,
+  soon: (task) => scheduler.soon(task),
   slots: loadsPerEngine(data.count),
   disks: { of: (path) => files.diskOf?.(path), thread },
 });
