@@ -400,6 +400,8 @@ export {
   type FileRange,
   type WantedRange,
 } from './prefetch/file-cache.ts';
+export { CopyPrefetch, type NextRead } from './prefetch/copy-prefetch.ts';
+export { loadMissing, type EvictLoaded } from './prefetch/load-missing.ts';
 export { LoadQueue, type ReadPriority } from './prefetch/load-queue.ts';
 export { NodeFileCache, loadsPerEngine } from './prefetch/node-file-cache.ts';
 export { observedRead, type ObservedFile } from './prefetch/observed-read.ts';

@@ -1,0 +1,27 @@
+import type { FileRange } from './file-cache.ts';
+import type { LoadQueue } from './load-queue.ts';
+import { Prefetcher } from './prefetcher.ts';
+
+/** Takes what a load has brought out of the cache again. */
+export type EvictLoaded = () => void;
+
+/**
+ * Loads ranges in the background for work that reads them all in one step, and evicts them
+ * afterwards. Returns undefined if they are cached, so that the work need not wait at all.
+ */
+export function loadMissing(
+  loads: LoadQueue,
+  ranges: readonly FileRange[],
+): Promise<EvictLoaded> | undefined {
+  const missing = ranges.filter((range) => range.length > 0 && loads.cache.has(range) !== true);
+  if (missing.length === 0) return undefined;
+  const prefetcher = new Prefetcher(loads, 'background');
+  return new Promise((resolve) => {
+    prefetcher.load(missing, (loaded) => {
+      prefetcher.close();
+      resolve(() => {
+        for (const range of loaded) loads.cache.evict(range);
+      });
+    });
+  });
+}
