@@ -150,6 +150,9 @@ export class ReplicaCore {
       case 'wantFinal':
         wantFinal(state, leading, input.version);
         break;
+      case 'loaded':
+        reconcile(state, leading);
+        break;
       case 'peerLost':
         onFollowerLost(state, leading, input.peer);
         break;
@@ -206,6 +209,7 @@ export class ReplicaCore {
         state.settings.quorum = input.quorum;
         break;
       case 'filesSent':
+      case 'loaded':
         break;
       case 'change':
       case 'transfer':

@@ -12,8 +12,8 @@ export function sendAll(state: CoreState, leading: LeaderState): void {
 }
 
 /**
- * Sends appends until the follower has everything or its window is full. Requests a snapshot if the
- * log starts too late for it.
+ * Sends appends until the follower has everything, its window is full, or the next entries must be
+ * loaded first. Requests a snapshot if the log starts too late for it.
  */
 export function sendAppends(state: CoreState, leading: LeaderState, follower: Follower): void {
   if (follower.progress === 'files' || follower.isProbeSent) return;
@@ -26,7 +26,7 @@ export function sendAppends(state: CoreState, leading: LeaderState, follower: Fo
     return;
   }
   while (follower.next <= sendLimit(state, leading) && follower.mayStream(state.settings))
-    sendOne(state, leading, follower);
+    if (!sendOne(state, leading, follower)) break;
   // Appends carry `commit` and `final`. If no append is in flight, send their new values in a
   // heartbeat.
   const hasNewMarks = follower.commitSent < state.commit || follower.finalSent < state.final;
@@ -60,7 +60,8 @@ function sendLimit({ log, persisted }: CoreState, { lastConfigVersion }: LeaderS
   return lastConfigVersion > persisted ? lastConfigVersion - 1 : log.lastVersion;
 }
 
-function sendOne(state: CoreState, leading: LeaderState, follower: Follower): void {
+/** Returns false, and sends nothing, if the entries must be loaded first. */
+function sendOne(state: CoreState, leading: LeaderState, follower: Follower): boolean {
   const { log, settings, commit, final } = state;
   const from = follower.next;
   const limit = sendLimit(state, leading);
@@ -70,6 +71,7 @@ function sendOne(state: CoreState, leading: LeaderState, follower: Follower): vo
     const maxBytes = Math.min(settings.appendBytesMax, follower.availableBytes(settings));
     ({ to, bytes } = log.take(from, maxBytes));
     to = Math.min(to, limit);
+    if (log.maySend?.(follower.id, from, to) === false) return false;
   }
   state.draft.messages.push({
     kind: 'append',
@@ -85,6 +87,7 @@ function sendOne(state: CoreState, leading: LeaderState, follower: Follower): vo
   follower.commitSent = commit;
   follower.finalSent = final;
   follower.recordSent(to, bytes);
+  return true;
 }
 
 /**

@@ -52,6 +52,8 @@ export type Input =
    * which makes them sync up to that version.
    */
   | { readonly kind: 'wantFinal'; readonly version: number }
+  /** Entries that `LogView.maySend` has held back can be sent now. */
+  | { readonly kind: 'loaded' }
   /** The last `Output.append` could not be written. `LogView` shows the actual log. */
   | { readonly kind: 'appendFailed' }
   /**

@@ -94,6 +94,11 @@ export interface LogView {
    * it must be cheap.
    */
   take(from: number, maxBytes: number): { readonly to: number; readonly bytes: number };
+  /**
+   * Whether the driver can send a run from `take` to a follower without waiting for its disk. If
+   * not, it loads the run and then steps `loaded`. If omitted, it always can.
+   */
+  maySend?(follower: ReplicaId, from: number, to: number): boolean;
 }
 
 export const DEFAULT_TICK_MS = 100;

@@ -9,7 +9,8 @@ import {
 } from '@tdnode/wal';
 import type { AppendRange } from '../core/step-types.ts';
 import { decodeConfig } from '../core/config-codec.ts';
-import type { ConfigAt, LogView } from '../core/types.ts';
+import type { ConfigAt, LogView, ReplicaId } from '../core/types.ts';
+import type { CatchUpPrefetch } from './catch-up-prefetch.ts';
 import { RecordTail, recordsOf } from './record-tail.ts';
 import { isRefusal } from './refusal-error.ts';
 import type { SnapshotMeta } from './replica-state.ts';
@@ -38,6 +39,8 @@ export class ReplicaLog implements LogView {
    */
   #sealedTo: number | undefined;
   base: SnapshotMeta;
+  /** If there is none, reads for followers wait for the disk. */
+  catchUp: CatchUpPrefetch | undefined;
 
   constructor(log: Log, base: SnapshotMeta) {
     this.log = log;
@@ -71,6 +74,10 @@ export class ReplicaLog implements LogView {
 
   take(from: number, maxBytes: number): { readonly to: number; readonly bytes: number } {
     return this.log.take(from, maxBytes);
+  }
+
+  maySend(follower: ReplicaId, from: number, to: number): boolean {
+    return this.catchUp?.maySend(follower, from, to) ?? true;
   }
 
   /** The config of `base`, followed by the log's config entries. */

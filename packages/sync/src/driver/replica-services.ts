@@ -46,8 +46,8 @@ export interface ReplicaServices {
    */
   readonly send: (dnodeId: number, parts: readonly Uint8Array[], lane: SendLane) => void;
   /**
-   * Called when a background sync completes; the owner must then schedule `Replica.persist`. If
-   * omitted, `persist` blocks its thread on the sync.
+   * Called when a background sync or a load of `fs.loads` completes; the owner must then schedule
+   * `Replica.persist`. If omitted, syncs and reads block the thread.
    */
   readonly onSynced?: () => void;
   /** Limits the total snapshot rate of the replicas that share it. Default: unlimited. */

@@ -1,12 +1,14 @@
-import { assert, dnodeOf, errorMessageOf, type TaosError } from '@tdnode/common';
+import { assert, dnodeOf, errorMessageOf, type NextRead, type TaosError } from '@tdnode/common';
 import { FIRST_INTERNAL_TYPE, type Log, type LogPiece, type LogRecord } from '@tdnode/wal';
 import { votersAndStandby } from '../core/config.ts';
 import { ReplicaCore, type PeerView } from '../core/core.ts';
 import type { AppendRange, Input, Output } from '../core/step-types.ts';
 import type { ConfigAt, ConfigChange, Refusal, ReplicaId, Role } from '../core/types.ts';
 import type { Message } from '../messages/message.ts';
+import type { LoadServices } from '../snapshot/snapshot-prefetch.ts';
 import { SnapshotTransfer } from '../snapshot/snapshot-transfer.ts';
 import { Applier } from './applier.ts';
+import { CatchUpPrefetch } from './catch-up-prefetch.ts';
 import { WalDamageHandler } from './wal-damage-handler.ts';
 import { checkedFrame, frameParts, isSnapshotFrame, type ReplicaFrame } from './frames.ts';
 import { DiskPolicy } from './disk-policy.ts';
@@ -82,6 +84,8 @@ export class Replica {
   /** Pending inputs, each with its frame, if it is a message. */
   #queue: (readonly [Input, (ReplicaFrame | undefined)?])[] = [];
   #isStepping = false;
+  /** Whether a load has ended for which an append or a transfer waits. */
+  #hasLoaded = false;
   #refused: Refusal | undefined;
   #failure: unknown;
 
@@ -107,6 +111,8 @@ export class Replica {
       this.#onDurable(version),
     );
     if (services.onSynced !== undefined) log.log.onSynced = services.onSynced;
+    const loading = this.#loadServices();
+    log.catchUp = loading && new CatchUpPrefetch(log.log, loading);
     this.#ticks = new TickClock(services.clock, options.tickMs);
     this.#predecessors = new PredecessorWatch(services.clock);
     this.#damage = new WalDamageHandler({ ...services, ...options });
@@ -122,6 +128,7 @@ export class Replica {
       snapshotMetaAt: (version) => this.#snapshotMetaAt(version),
       ...services,
       ...options,
+      loading,
       send: (to, parts, lane) => services.send(dnodeOf(to), parts, lane),
       term: () => this.#core.term,
       wants: ({ version, term }) => this.#core.needsSnapshot(version, term),
@@ -132,6 +139,17 @@ export class Replica {
       sent: (to, version) => this.#step({ kind: 'filesSent', to, version }),
     });
     this.#onConfigChanged();
+  }
+
+  /** Readers go on in `persist`, after which the owner sends their frames and sees their errors. */
+  #loadServices(): LoadServices | undefined {
+    const { fs, onSynced } = this.#services;
+    if (fs.loads === undefined || onSynced === undefined) return undefined;
+    const onLoaded = (): void => {
+      this.#hasLoaded = true;
+      onSynced();
+    };
+    return { loads: fs.loads, onLoaded };
   }
 
   /**
@@ -362,6 +380,13 @@ export class Replica {
   persist(): void {
     this.wake();
     this.#guard(() => this.#persist(this.#services.onSynced !== undefined));
+    if (this.#hasLoaded) this.#guard(() => this.#resumeReaders());
+  }
+
+  #resumeReaders(): void {
+    this.#hasLoaded = false;
+    this.#step({ kind: 'loaded' });
+    this.#snapshots.resume();
   }
 
   /**
@@ -623,8 +648,26 @@ export class Replica {
    */
   copyFinalUpTo(to: number, maxBytes: number): Uint8Array<ArrayBuffer> | undefined {
     const { log } = this.#log;
-    if (to < log.firstVersion || to > Math.min(this.#core.final, log.lastVersion)) return undefined;
+    if (!this.#hasFinal(to)) return undefined;
     return log.readRecords(log.takeUpTo(to, maxBytes), to)[0];
+  }
+
+  /** Locates what `copyFinal` would read. Undefined if that is nothing, or lies in the WAL's tail. */
+  locateFinal(from: number, maxBytes: number): NextRead | undefined {
+    if (!this.#hasFinal(from)) return undefined;
+    const { log } = this.#log;
+    return log.locateOld(from, Math.min(this.#core.final, log.take(from, maxBytes).to));
+  }
+
+  /** The same for `copyFinalUpTo`. */
+  locateFinalUpTo(to: number, maxBytes: number): NextRead | undefined {
+    const { log } = this.#log;
+    return this.#hasFinal(to) ? log.locateOld(log.takeUpTo(to, maxBytes), to) : undefined;
+  }
+
+  #hasFinal(version: number): boolean {
+    const { log } = this.#log;
+    return version >= log.firstVersion && version <= Math.min(this.#core.final, log.lastVersion);
   }
 
   /** The latest write times that the log knew when its oldest segment was created, and knows now. */
@@ -641,6 +684,7 @@ export class Replica {
   close(): void {
     this.#idle = undefined;
     this.#snapshots.close();
+    this.#log.catchUp?.clear();
     this.#log.log.close();
   }
 
@@ -734,6 +778,7 @@ export class Replica {
     if (output.truncateAfter !== undefined) this.#truncateAfter(output.truncateAfter);
     if (output.append !== undefined) this.#append(output.append, frame);
     for (const message of output.messages) this.#send(message);
+    this.#log.catchUp?.pass();
     if (output.write !== undefined)
       this.#onInternalAppended(
         this.#internalWriter.write({ entries: output.write, term: output.term }),
@@ -847,6 +892,7 @@ export class Replica {
     // A new leader serves reads immediately, even before its first entry is persisted, so it
     // applies its whole log now if `applyOn` allows that.
     if (role === 'master') this.#applyLocalEntries();
+    else this.#log.catchUp?.clear();
     this.#role = role;
     this.#term = term;
     machine.onRole(role, term);
@@ -857,6 +903,7 @@ export class Replica {
     this.#configVersion = this.#core.config.version;
     this.#stateFile.isAlone = this.#core.isAlone;
     this.#log.cachesRecentRecords = !this.isAlone;
+    this.#log.catchUp?.clear(); // a follower may have been removed
   }
 
   #snapshotMetaAt(version: number): SnapshotMeta {

@@ -49,8 +49,8 @@ export interface StateMachine {
   /** The flushed version: the highest one that the files contain. */
   readonly filesVersion: number;
   /**
-   * Pins the current files for another replica to copy. Returns undefined if one is corrupt; the
-   * call is then repeated on every tick.
+   * Pins the current files for another replica to copy. Returns undefined if one is corrupt, or must
+   * be loaded first; the call is then repeated on every tick.
    */
   openSnapshot(): SnapshotSource | undefined;
   /**
@@ -103,6 +103,8 @@ export interface SnapshotSource {
   readonly files: readonly SnapshotFile[];
   /** Reads part of a file. Returns fewer than `length` bytes only at its end. */
   read(file: number, offset: number, length: number): Uint8Array;
+  /** The path from which a file can be loaded before it is read. Undefined for one in memory. */
+  pathOf?(file: number): string | undefined;
   /** Unpins the files. */
   release(): void;
 }

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { isUnreadable, type FileHandle } from '@tdnode/common';
+import { isUnreadable, type CopyPrefetch, type FileHandle, type FileSystem } from '@tdnode/common';
 import type { SnapshotFile } from '../driver/state-machine.ts';
 
 const READ_BYTES = 1024 * 1024;
@@ -11,12 +11,14 @@ const READ_BYTES = 1024 * 1024;
  */
 export class KeptFileCheck {
   readonly #handle: FileHandle;
+  readonly #path: string;
   readonly #file: SnapshotFile;
   #at = 0;
   #crc = 0;
 
-  constructor(handle: FileHandle, file: SnapshotFile) {
-    this.#handle = handle;
+  constructor(fs: FileSystem, path: string, file: SnapshotFile) {
+    this.#handle = fs.open(path, 'read');
+    this.#path = path;
     this.#file = file;
   }
 
@@ -24,13 +26,20 @@ export class KeptFileCheck {
    * Verifies up to `bytes` more; `read` is the number actually read. The result is `more` until the
    * file is found intact (`sound`) or corrupt (`rotten`). An unreadable file counts as corrupt.
    */
-  run(bytes: number): { readonly result: 'more' | 'sound' | 'rotten'; readonly read: number } {
+  run(
+    bytes: number,
+    prefetch?: CopyPrefetch,
+  ): { readonly result: 'more' | 'sound' | 'rotten'; readonly read: number } {
     const { size, crc } = this.#file;
     const from = this.#at;
     const end = Math.min(size, from + bytes);
     const buffer = new Uint8Array(Math.min(READ_BYTES, end - from));
     while (this.#at < end) {
-      const count = this.#read(buffer.subarray(0, end - this.#at));
+      const part = buffer.subarray(0, end - this.#at);
+      const next = { path: this.#path, position: this.#at, length: part.length, fileBytes: size };
+      if (prefetch?.mayRead(next) === false) return { result: 'more', read: this.#at - from };
+      const count = this.#read(part);
+      prefetch?.pass();
       if (count === 0) break;
       this.#crc = crc32(buffer.subarray(0, count), this.#crc);
       this.#at += count;

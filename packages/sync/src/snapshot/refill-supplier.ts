@@ -69,6 +69,11 @@ export class RefillSupplier {
     }
   }
 
+  /** Goes on with the reads that have waited for a load. */
+  resume(): void {
+    for (const source of this.#sources.values()) source.resume();
+  }
+
   get needsTicks(): boolean {
     return this.#sources.size > 0 || this.#preparing.size > 0;
   }

@@ -18,6 +18,7 @@ import {
 } from './frames.ts';
 import { Refill } from './refill.ts';
 import { RefillSupplier } from './refill-supplier.ts';
+import type { LoadServices } from './snapshot-prefetch.ts';
 import { FileSource, type SourceBody } from './source.ts';
 import { isSafeName } from './staging.ts';
 import { FileTarget } from './target.ts';
@@ -62,6 +63,8 @@ export interface SnapshotTransferServices {
   readonly random: Random;
   readonly machine: StateMachine;
   readonly bandwidth?: Bandwidth;
+  /** Its `onLoaded` must lead to a call of `resume`. If omitted, reads wait for the disk. */
+  readonly loading?: LoadServices | undefined;
   readonly send: (to: ReplicaId, parts: readonly Uint8Array[], lane: 'bulk') => void;
   readonly snapshotMetaAt: (version: number) => SnapshotMeta;
   readonly term: () => number;
@@ -174,7 +177,7 @@ export class SnapshotTransfer {
     snapshot: SnapshotSource,
     snapshotMeta: SnapshotMeta,
   ): FileSource {
-    const { bandwidth, lastTime } = this.#services;
+    const { bandwidth, lastTime, loading } = this.#services;
     const send = (body: SourceBody): void => this.#send(to, { ...body, offerId });
     return new FileSource({
       to,
@@ -184,6 +187,7 @@ export class SnapshotTransfer {
       time: lastTime(),
       bandwidth,
       send,
+      loading,
     });
   }
 
@@ -263,6 +267,15 @@ export class SnapshotTransfer {
     else this.#tickIncoming();
   }
 
+  /** Goes on with the reads that have waited for a load. */
+  resume(): void {
+    for (const source of this.#outgoing.values()) source.resume();
+    this.#supplier?.resume();
+    if (this.#incoming === undefined) return;
+    this.#withStaging(this.#incoming.from, () => this.#incoming?.resume());
+    this.#installIfComplete();
+  }
+
   /** Whether `tick` would do more than count. */
   get needsTicks(): boolean {
     const isSending = this.#outgoing.size > 0 || this.#postponed.size > 0;
@@ -323,7 +336,7 @@ export class SnapshotTransfer {
   }
 
   #onOffer(offer: Extract<SnapshotFrame, { kind: 'offer' }>): void {
-    const { wants, machine, fs, logger } = this.#services;
+    const { wants, machine, fs, logger, loading } = this.#services;
     const { from, offerId, snapshotMeta, files } = offer;
     if (!wants(snapshotMeta)) {
       this.#send(from, { kind: 'done', offerId, version: snapshotMeta.version });
@@ -345,6 +358,7 @@ export class SnapshotTransfer {
         fs,
         folder: machine.stagingFolder,
         kept: machine.keptFiles?.() ?? [],
+        loading,
         onCorrupt: (name: string) =>
           logger.error('SYN', `${name} is damaged here: it is copied from replica ${from}`),
       };

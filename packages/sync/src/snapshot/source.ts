@@ -4,13 +4,14 @@ import type { SnapshotMeta } from '../driver/replica-state.ts';
 import type { SnapshotSource } from '../driver/state-machine.ts';
 import type { Bandwidth } from './bandwidth.ts';
 import type { SnapshotFrame } from './frames.ts';
+import { SnapshotPrefetch, type LoadServices } from './snapshot-prefetch.ts';
 import { SourceCheck } from './source-check.ts';
 
 /** The maximum size of a chunk. */
 export const CHUNK_BYTES = 256 * 1024;
 /**
- * The maximum number of requests that wait for bandwidth. Further ones are dropped, and the
- * receiver repeats them.
+ * The maximum number of requests that wait for bandwidth or the disk. Further ones are dropped, and
+ * the receiver repeats them.
  */
 const WAITING_MAX = 16;
 /** The offer is repeated after this many ticks without a request. */
@@ -39,6 +40,8 @@ export class FileSource {
   readonly #time: number;
   readonly #bandwidth: Bandwidth | undefined;
   readonly #send: (body: SourceBody) => void;
+  readonly #loading: LoadServices | undefined;
+  readonly #prefetch: SnapshotPrefetch | undefined;
   #waiting: Request[] = [];
   #silentTicks = 0;
   /** Whether reading the files has failed. */
@@ -57,6 +60,7 @@ export class FileSource {
     readonly time: number;
     readonly bandwidth: Bandwidth | undefined;
     readonly send: (body: SourceBody) => void;
+    readonly loading: LoadServices | undefined;
   }) {
     this.to = options.to;
     this.offerId = options.offerId;
@@ -65,6 +69,8 @@ export class FileSource {
     this.#time = options.time;
     this.#bandwidth = options.bandwidth;
     this.#send = options.send;
+    this.#loading = options.loading;
+    this.#prefetch = options.loading && new SnapshotPrefetch(options.snapshot, options.loading);
     this.#offer();
   }
 
@@ -78,22 +84,27 @@ export class FileSource {
     return this.#snapshot.files.reduce((sum, { size }) => sum + size, 0);
   }
 
-  /** Serves a request, immediately or when bandwidth allows. */
+  /** Serves a request, immediately or when the disk and the bandwidth allow. */
   request(request: Request): void {
     this.#silentTicks = 0;
     const file = this.#snapshot.files[request.file];
     const { offset, length } = request;
     if (file === undefined || length > CHUNK_BYTES || offset < 0 || offset > file.size) return;
     if (offset === 0 && length > 0 && this.#fullySent.delete(request.file))
-      this.#check ??= new SourceCheck(this.#snapshot, request.file);
+      this.#check ??= new SourceCheck(this.#snapshot, request.file, this.#loading);
     if (this.#waiting.length < WAITING_MAX) this.#waiting.push(request);
     this.#pump();
   }
 
-  /** Advances the timers. Returns false if the transfer must be abandoned. */
-  tick(): boolean {
+  /** Goes on with the reads that have waited. */
+  resume(): void {
     this.#pump();
     this.#verifySuspectFile();
+  }
+
+  /** Advances the timers. Returns false if the transfer must be abandoned. */
+  tick(): boolean {
+    this.resume();
     if (this.#hasReadFailed || this.corruptFile !== undefined) return false;
     if (this.#waiting.length > 0) return true;
     this.#silentTicks++;
@@ -103,6 +114,8 @@ export class FileSource {
 
   /** Releases the snapshot. */
   close(): void {
+    this.#prefetch?.close();
+    this.#check?.close();
     this.#snapshot.release();
   }
 
@@ -111,6 +124,7 @@ export class FileSource {
     const crc = check && this.#reading(check.file, () => check.run(CHECKED_BYTES));
     if (crc === undefined) return;
     const file = this.#snapshot.files[check!.file]!;
+    check!.close();
     this.#check = undefined;
     if (crc !== file.crc) this.corruptFile = file.name;
   }
@@ -127,10 +141,12 @@ export class FileSource {
   #pump(): void {
     for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
       const { file, offset, length } = next;
+      if (this.#prefetch?.mayRead(file, offset, length) === false) return;
       if (this.#bandwidth?.spend(length) === false) return;
       this.#waiting.shift();
       const bytes = this.#reading(file, () => this.#snapshot.read(file, offset, length));
       if (bytes === undefined) return;
+      this.#prefetch?.pass();
       const { name, size } = this.#snapshot.files[file]!;
       if (bytes.length < Math.min(length, size - offset)) this.corruptFile = name;
       if (offset + bytes.length === size) this.#fullySent.add(file);

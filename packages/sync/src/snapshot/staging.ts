@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib';
 import {
   diskAccountOf,
   tryLink,
+  type CopyPrefetch,
   type DiskWork,
   type FileHandle,
   type FileSystem,
@@ -99,18 +100,18 @@ export class Staging {
   }
 
   /**
-   * Verifies up to `bytes` of the reused files. Returns the names of corrupt ones, which must then
-   * be fetched.
+   * Verifies up to `bytes` of the reused files, as far as `prefetch` has loaded them. Returns the
+   * names of corrupt ones, which must then be fetched.
    */
-  check(bytes: number): string[] {
+  check(bytes: number, prefetch?: CopyPrefetch): string[] {
     const corrupt: string[] = [];
     let left = bytes;
     while (this.isChecking && left > 0) {
       const index = this.#unchecked[0]!;
       const file = this.#files[index]!;
       const path = this.#path(file);
-      this.#check ??= new KeptFileCheck(this.#fs.open(`${path}.kept`, 'read'), file);
-      const { result, read } = this.#check.run(left);
+      this.#check ??= new KeptFileCheck(this.#fs, `${path}.kept`, file);
+      const { result, read } = this.#check.run(left, prefetch);
       if (result === 'more') break;
       left -= read + FILE_COST_BYTES;
       this.#check = undefined;

@@ -1,9 +1,10 @@
-import type { DiskWork, FileSystem } from '@tdnode/common';
+import { CopyPrefetch, type DiskWork, type FileSystem } from '@tdnode/common';
 import type { ReplicaId } from '../core/types.ts';
 import type { KeptFile } from '../driver/state-machine.ts';
 import type { SnapshotMeta } from '../driver/replica-state.ts';
 import type { SnapshotFrame } from './frames.ts';
 import { CHUNKS_AHEAD, ChunkPacer } from './chunk-pacer.ts';
+import type { LoadServices } from './snapshot-prefetch.ts';
 import { Staging } from './staging.ts';
 
 /** The transfer is abandoned after this many ticks without a chunk. */
@@ -23,6 +24,8 @@ export class FileTarget {
   /** An upper bound on the times at which the writes in the files were logged, in ms since 1970. */
   readonly time: number;
   readonly #staging: Staging;
+  /** Loads the reused files ahead of their verification. */
+  readonly #prefetch: CopyPrefetch | undefined;
   readonly #request: (file: number, offset: number, length: number) => void;
   readonly #onCorrupt: ((name: string) => void) | undefined;
   /** The file being requested, and the offset up to which it has been requested. */
@@ -38,6 +41,7 @@ export class FileTarget {
       readonly folder: string;
       readonly work?: DiskWork;
       readonly kept?: readonly KeptFile[];
+      readonly loading?: LoadServices | undefined;
       /**
        * Called for each file of `kept`, the local files that may be reused, that fails
        * verification.
@@ -52,6 +56,8 @@ export class FileTarget {
     this.snapshotMeta = offer.snapshotMeta;
     this.time = offer.time;
     this.#staging = new Staging(place.fs, place.folder, offer.files, place.kept, place.work);
+    const { loading } = place;
+    this.#prefetch = loading && new CopyPrefetch(loading.loads, loading.onLoaded);
     this.#request = request;
     this.#onCorrupt = place.onCorrupt;
     this.#requestNext();
@@ -72,9 +78,14 @@ export class FileTarget {
     this.#requestNext();
   }
 
+  /** Goes on with the verification of reused files. */
+  resume(): void {
+    if (this.#staging.isChecking) this.#check();
+  }
+
   /** Advances the timers. Returns false if the transfer must be abandoned. */
   tick(): boolean {
-    if (this.#staging.isChecking) this.#check();
+    this.resume();
     this.#silentTicks++;
     this.#waitedTicks++;
     if (this.#waitedTicks >= this.#pacer.timeoutTicks) {
@@ -87,11 +98,12 @@ export class FileTarget {
   }
 
   close(): void {
+    this.#prefetch?.close();
     this.#staging.close();
   }
 
   #check(): void {
-    const corrupt = this.#staging.check(CHECKED_BYTES);
+    const corrupt = this.#staging.check(CHECKED_BYTES, this.#prefetch);
     for (const name of corrupt) this.#onCorrupt?.(name);
     if (corrupt.length > 0) this.#requestNext();
     // A file may still fail verification, so send an empty request to keep the sender from timing

@@ -281,8 +281,8 @@ export class EngineReplication {
   }
 
   /**
-   * Called when a background WAL sync has completed. Defers `endIteration`, so that vnodes whose
-   * syncs complete at about the same time share an iteration.
+   * Called when a background WAL sync or a load has completed. Defers `endIteration`, so that vnodes
+   * whose syncs complete at about the same time share an iteration.
    */
   #onWalSynced(vgId: VgId): void {
     const vnode = this.#host.find(vgId);

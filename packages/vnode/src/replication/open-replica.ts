@@ -42,8 +42,8 @@ export interface ReplicationServices {
   /** Called before the in-memory state is rebuilt. All reads of it must stop. */
   readonly onRebuilt: (vgId: number) => void;
   /**
-   * Called when a background WAL sync has completed that responses are waiting for; the caller of
-   * `openReplica` must then call `Replica.persist`. If omitted, such syncs block the thread.
+   * Called when a background WAL sync or a load has completed that the replica waits for; the caller
+   * of `openReplica` must then call `Replica.persist`. If omitted, syncs and reads block the thread.
    */
   readonly onSynced?: (vgId: number) => void;
   /** Overrides `REPLICA_TICK_MS`, for simulations. */
