@@ -195,6 +195,14 @@ export class Vnode {
     }
   }
 
+  get fs(): FileSystem {
+    return this.#services.fs;
+  }
+
+  get folder(): string {
+    return this.#folder;
+  }
+
   /** A placeholder's flushed version may be too low, and would remove files that are still valid. */
   #loadUndoFiles(): void {
     if (this.openError === undefined) this.undo.load();

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { CorruptionError, type FileSystem } from '@tdnode/common';
+import { CorruptionError, type FileSystem, type NextRead } from '@tdnode/common';
 import { recordBytes, recordsIn, type LogPiece } from '@tdnode/wal';
 
 /** `<first version>-<last version>-<last write time>-<bytes>.log` */
@@ -67,6 +67,11 @@ export class EarlierLog {
     if (last !== Math.min(to, piece.lastVersion))
       throw new CorruptionError(path, end, `the file ends before version ${piece.lastVersion}`);
     return { bytes: file.slice(start, end), last };
+  }
+
+  /** Locates what `read` reads, which is always the whole file. */
+  locate(piece: LogPiece): NextRead {
+    return { path: this.#pathOf(piece), position: 0, length: piece.bytes, fileBytes: piece.bytes };
   }
 
   /** Stores records if they end directly before `version`; otherwise ignores them. */

@@ -7,7 +7,7 @@ import type { RecordProofs } from './record-proofs.ts';
 import type { RetainedLog } from './retained-log.ts';
 
 /** The bytes of WAL that are read at a time, unless one record is longer. */
-const CHUNK_BYTES = 1024 * 1024;
+export const CHUNK_BYTES = 1024 * 1024;
 
 /** The contents of the records in `[from, next)`. */
 export interface Chunk {

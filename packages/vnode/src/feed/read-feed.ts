@@ -26,6 +26,7 @@ import type { Meta, MetaSchema } from '../meta/meta.ts';
 import type { Vnode } from '../vnode.ts';
 import { eventsOf, nameOf, unreadableOf } from './events.ts';
 import { FeedScan } from './feed-scan.ts';
+import { loadChunk, loadProof } from './load-records.ts';
 import { readChunk } from './read-chunk.ts';
 import { readTimes } from './read-times.ts';
 import { planSkips, type RowSelection } from './skipped-rows.ts';
@@ -41,10 +42,11 @@ interface Read extends FeedRequest {
 
 /** Yields the frames of the response, and undefined where other work may run. */
 export function* readFeed(vnode: Vnode, request: FeedRequest, runFragment: RunFragment): Frames {
+  yield* loadFirstRecords(vnode, request);
   const { selection, history } = request;
   const { log, meta, replica, proofs } = vnode;
   const end = Math.min(replica.finalVersion, vnode.appliedVersion) + 1;
-  const begin = Math.max(log.first, selection.kind === 'times' ? 0 : purgedEnd(meta, request));
+  const begin = beginOf(vnode, request);
   const bounds = { first: log.first, begin, end: Math.max(begin, end) };
   const from = request.from === OLDEST_OFFSET ? begin : request.from;
   const read: Read = { ...request, from, vnode, bounds, runFragment };
@@ -61,10 +63,25 @@ export function* readFeed(vnode: Vnode, request: FeedRequest, runFragment: RunFr
   } else if (selection.kind === 'times') {
     const { schemaUid } = selection;
     vnode.recentChanges.watch(schemaUid); // the reader may be a rollup
-    yield advance(read, yield* readTimes(vnode, { ...read, end: bounds.end, schemaUid }));
+    const times = yield* readTimes(vnode, { ...read, end: bounds.end, schemaUid });
+    yield* loadProof(vnode, times.next);
+    yield advance(read, times);
   } else {
     yield* readRows(read, selection);
   }
+}
+
+/** This precedes all checks, so that the vnode cannot change between them and the read. */
+function* loadFirstRecords(vnode: Vnode, request: FeedRequest): Frames {
+  const { kind } = request.selection;
+  const from = request.from === OLDEST_OFFSET ? beginOf(vnode, request) : request.from;
+  yield* loadProof(vnode, from);
+  if (kind === 'rows' || kind === 'database') yield* loadChunk(vnode, from);
+}
+
+/** The first offset that can be served. */
+function beginOf({ log, meta }: Vnode, request: FeedRequest): number {
+  return Math.max(log.first, request.selection.kind === 'times' ? 0 : purgedEnd(meta, request));
 }
 
 /** Encodes the header of a response that leads to `next`. */
@@ -130,6 +147,7 @@ function* readRows(read: Read, selection: RowSelection): Frames {
       (uids.has(uid) || uids.has(schemaUid)) && isVisible(uid, schemaUid);
     for (let offset = start; offset < from;) {
       log.lease(start);
+      yield* loadChunk(vnode, offset);
       const { groups, next } = readChunk(vnode, offset, { end: from, exceptFrom });
       // The records were removed meanwhile. The client retries, and gets the status `missing`.
       if (next === offset) throw new TaosError(ErrorCode.VND_NOT_SYNCED);

@@ -9,6 +9,7 @@ import {
 import { rowRangeOf } from '../row-ranges.ts';
 import type { Vnode } from '../vnode.ts';
 import { erasuresOf, eventsOf, hasRestore, schemaUidOf } from './events.ts';
+import { loadChunk } from './load-records.ts';
 import { readChunk } from './read-chunk.ts';
 import { joinSpans } from './time-spans.ts';
 import type { ReadChunk } from './written-times.ts';
@@ -51,6 +52,7 @@ export function* readTimes(vnode: Vnode, request: TimesRead): Generator<undefine
   let spans: TimeSpan[] = [];
   let next = from;
   for (let chunks = 0; chunks < CHUNKS_MAX && next < end && events.length < EVENTS_MAX; chunks++) {
+    if (!vnode.writtenTimes.has(next)) yield* loadChunk(vnode, next);
     const times = vnode.writtenTimes.from(next, read, precision);
     spans = joinSpans([...spans, ...(times.spans.get(schemaUid) ?? [])], precision);
     for (const event of times.events) {

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { BoundedCache, CorruptionError } from '@tdnode/common';
+import { BoundedCache, CorruptionError, type NextRead } from '@tdnode/common';
 import type { FeedHistory } from '@tdnode/contracts';
 import type { Replica } from '@tdnode/sync';
 import { verifiedRecordsIn, type CopiedRecord } from '@tdnode/wal';
@@ -15,7 +15,7 @@ export type Proof = Pick<FeedHistory, 'time' | 'checksum'>;
 
 /** The parts of a vnode that `RecordProofs` uses. */
 export interface ProofHost {
-  readonly log: Pick<RetainedLog, 'copy'>;
+  readonly log: Pick<RetainedLog, 'copy' | 'locate'>;
   readonly replica: Pick<Replica, 'firstRetainedVersion' | 'lastVersion' | 'logTimes'>;
 }
 
@@ -44,6 +44,12 @@ export class RecordProofs {
     const own = this.#of(offset - 1);
     if (own === undefined) return this.#timeOfRemoved(offset - 1) > proof.time;
     return proof.checksum === 0 ? own.time > proof.time : own.checksum !== proof.checksum;
+  }
+
+  /** Locates the record that `at` and `contradicts` would read for an offset, as `RetainedLog.locate` does. */
+  locate(offset: number): NextRead | undefined {
+    if (this.#cache.get(offset - 1) !== undefined) return undefined;
+    return this.#host.log.locate(offset - 1, 0);
   }
 
   /** Caches and returns the proof of a final record. */

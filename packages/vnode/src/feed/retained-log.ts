@@ -6,7 +6,13 @@
  * The readers' positions are not persisted. After a restart, each is assumed to need all that its
  * limits allow, until the mnode reports its position.
  */
-import { diskAccountOf, type Clock, type DiskAccount, type FileSystem } from '@tdnode/common';
+import {
+  diskAccountOf,
+  type Clock,
+  type DiskAccount,
+  type FileSystem,
+  type NextRead,
+} from '@tdnode/common';
 import type { FeedKeep, LogRange, LogReader, RetainedLogReport } from '@tdnode/contracts';
 import type { Replica } from '@tdnode/sync';
 import type { LogPiece } from '@tdnode/wal';
@@ -40,7 +46,13 @@ export interface RetentionHost {
   readonly pins: { readonly logFrom: number };
   readonly replica: Pick<
     Replica,
-    'firstRetainedVersion' | 'logTimes' | 'logPieces' | 'copyFinal' | 'copyFinalUpTo'
+    | 'firstRetainedVersion'
+    | 'logTimes'
+    | 'logPieces'
+    | 'copyFinal'
+    | 'copyFinalUpTo'
+    | 'locateFinal'
+    | 'locateFinalUpTo'
   >;
 }
 
@@ -126,6 +138,20 @@ export class RetainedLog {
     const piece = this.#copiedWith(version - 1);
     if (piece === undefined) return this.#host.replica.copyFinalUpTo(version - 1, maxBytes);
     return this.#earlier.read(piece, piece.firstVersion, version - 1).bytes;
+  }
+
+  /** Locates what `copy` would read. Undefined if that is nothing, or lies in the WAL's tail. */
+  locate(from: number, maxBytes: number): NextRead | undefined {
+    const piece = this.#copiedWith(from);
+    if (piece === undefined) return this.#host.replica.locateFinal(from, maxBytes);
+    return this.#earlier.locate(piece);
+  }
+
+  /** The same for `copyBefore`. */
+  locateBefore(version: number, maxBytes: number): NextRead | undefined {
+    const piece = this.#copiedWith(version - 1);
+    if (piece === undefined) return this.#host.replica.locateFinalUpTo(version - 1, maxBytes);
+    return this.#earlier.locate(piece);
   }
 
   /**

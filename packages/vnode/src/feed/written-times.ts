@@ -34,6 +34,11 @@ export class WrittenTimesCache {
   readonly #entries = new Map<number, WrittenTimes & { readonly size: number }>();
   #size = 0;
 
+  /** Whether `from` would read nothing. */
+  has(offset: number): boolean {
+    return this.#entries.has(offset);
+  }
+
   /**
    * Returns the spans of a range that starts at `offset`. The range ends where a cached one begins,
    * so that readers at different offsets converge on the same entries.
