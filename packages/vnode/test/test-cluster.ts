@@ -12,7 +12,7 @@ import {
 import { BUILD_LEVEL } from '@tdnode/contracts';
 import type { Scan } from '@tdnode/query';
 import { ARBITRATOR, Arbitrator } from '@tdnode/sync';
-import { FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
+import { FaultyFileSystem, ManualClock, MemoryFileSystem, SlowDisk } from '@tdnode/testkit';
 import { startLocalEngine } from '../src/engine/local-engine.ts';
 import type { EngineClient } from '../src/engine/engine-client.ts';
 import type { RunningFragment } from '../src/engine/fragment-runner.ts';
@@ -43,6 +43,8 @@ export interface TestNode {
   faults: FaultyFileSystem;
   /** The watchdog's verdict; see `watchesDisks`. */
   disk: DiskHealth;
+  /** See `hasSlowDisks`. */
+  cache: SlowDisk | undefined;
   client: EngineClient;
   incarnation: Incarnation;
 }
@@ -88,6 +90,8 @@ export class TestCluster {
   hasArbitrator = false;
   /** Whether the replicas of dnodes started from now on obey `TestNode.disk`. */
   watchesDisks = false;
+  /** Whether dnodes started from now on have a simulated cache, whose loads take a step of the clock. */
+  hasSlowDisks = false;
   /** The cluster's feature level as the dnodes know it. */
   featureLevel = BUILD_LEVEL;
   /** Scrub rate of dnodes started from now on, in bytes per second. */
@@ -113,8 +117,9 @@ export class TestCluster {
     const faults = new FaultyFileSystem(fs);
     const disk = DiskHealth.create('/data', 1);
     if (this.watchesDisks) Object.assign(faults, { diskOf: () => disk });
+    const cache = this.hasSlowDisks ? new SlowDisk(faults) : undefined;
     const starting = startLocalEngine({
-      place: { fs: faults, dataDir: '/data', keepDropped: false },
+      place: { fs: cache?.fs ?? faults, dataDir: '/data', keepDropped: false },
       clock: this.clock,
       logger: this.#logger,
       scheduler: this.#scheduler(incarnation),
@@ -128,7 +133,7 @@ export class TestCluster {
       random: seededRandom(id * 7919 + this.clock.now()),
     });
     await this.settle();
-    const node: TestNode = { id, fs, faults, disk, client: await starting, incarnation };
+    const node: TestNode = { id, fs, faults, disk, cache, client: await starting, incarnation };
     node.client.onSend((frame) => {
       const own = { ...frame, bytes: frame.bytes.slice() };
       const task = { incarnation, run: () => this.#deliver(id, own) };
@@ -227,6 +232,8 @@ export class TestCluster {
       const due = this.#later.filter((task) => isDue(task));
       this.#later = this.#later.filter((task) => !isDue(task));
       for (const { run, incarnation } of due) if (!incarnation.isKilled) run();
+      for (const { cache, incarnation } of this.nodes.values())
+        if (!incarnation.isKilled && incarnation.isPaused !== true) cache?.finishLoads();
       await this.settle();
     }
   }

@@ -7,8 +7,8 @@ import type {
   VnodeConfig,
 } from '@tdnode/contracts';
 import {
-  LOG_COPY_BYTES,
   copyLog,
+  copyLogBefore,
   pinImage,
   readExtract,
   readPiece,
@@ -73,14 +73,14 @@ export class EngineImages {
     return {
       pin: ({ vgId, minVersion, movingUids }) =>
         pinImage(this.#source(vgId), minVersion, movingUids),
-      readFile: ({ vgId, ...piece }) => readPiece(host.get(vgId), piece),
+      readFile: ({ vgId, ...piece }) => readPiece(this.#source(vgId), piece),
       readExtract: ({ vgId, pinId }) => readExtract(this.#source(vgId), pinId),
       renew: ({ vgId, pinId, logFrom }) => void (host.get(vgId).pins.use(pinId).logFrom = logFrom),
       unpin: ({ vgId, pinId }) => host.get(vgId).pins.release(pinId),
       readLog: ({ vgId, from, after }) => copyLog(this.#source(vgId), from, after),
       holdLog: ({ vgId, reader, from }) => host.get(vgId).log.hold(reader, from),
       logRange: ({ vgId }) => host.get(vgId).log.range,
-      readLogBefore: ({ vgId, before }) => host.get(vgId).log.copyBefore(before, LOG_COPY_BYTES),
+      readLogBefore: ({ vgId, before }) => copyLogBefore(this.#source(vgId), before),
       prependLog: ({ vgId, bytes }) => {
         const { log } = host.get(vgId);
         log.prepend(bytes);

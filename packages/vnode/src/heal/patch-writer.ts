@@ -63,6 +63,8 @@ export class PatchWriter {
         file === segments.length
           ? manifest.subarray(offset, offset + length)
           : this.#read(files[file]!.name, offset, length),
+      pathOf: (file) =>
+        file === segments.length ? undefined : `${this.#dir}/${files[file]!.name}`,
       release: () => this.cancel(),
     };
   }

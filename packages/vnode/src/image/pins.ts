@@ -1,6 +1,7 @@
 import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
 import type { SnapshotSource } from '@tdnode/sync';
 import type { Extract } from '@tdnode/tsdb';
+import type { PieceQueue } from './piece-queue.ts';
 
 /**
  * A pin (a snapshot that is kept readable) is released if it is not used for this long, since its
@@ -14,6 +15,8 @@ export interface Pin {
   readonly extract: Extract | undefined;
   /** By file, how far it has been read from its start, and the CRC-32 of those bytes. */
   readonly reads: Map<number, { readonly size: number; readonly crc: number }>;
+  /** For the files that are being read, if the file system has loads. */
+  readonly queues: Map<number, PieceQueue>;
   logFrom: number;
   expiresAt: number;
 }
@@ -42,6 +45,7 @@ export class ImagePins {
       snapshot,
       extract,
       reads: new Map(),
+      queues: new Map(),
       logFrom: snapshot.version + 1,
       expiresAt,
     });
@@ -61,6 +65,7 @@ export class ImagePins {
 
   release(id: number): void {
     const pin = this.#pins.get(id);
+    for (const queue of pin?.queues.values() ?? []) queue.close();
     pin?.extract?.close();
     pin?.snapshot.release();
     this.#pins.delete(id);

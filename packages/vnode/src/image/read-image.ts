@@ -3,15 +3,24 @@
  * replica's snapshot, so that its files stay readable, and reads its WAL.
  */
 import { crc32 } from 'node:zlib';
-import { CorruptionError, ErrorCode, TaosError, assert } from '@tdnode/common';
+import {
+  CorruptionError,
+  ErrorCode,
+  TaosError,
+  assert,
+  loadMissing,
+  type FileRange,
+} from '@tdnode/common';
 import type { ExtractStep, FilePiece, LogCopy, PinnedImage, RecordProof } from '@tdnode/contracts';
 import type { ExtractPiece } from '@tdnode/tsdb';
+import { metaLogRanges } from '../replication/snapshot.ts';
 import type { Vnode } from '../vnode.ts';
 import { MovingTables } from './moving-tables.ts';
+import { PieceQueue } from './piece-queue.ts';
 import type { Pin } from './pins.ts';
 
 /** Bytes of WAL in one response, unless a single record is longer. */
-export const LOG_COPY_BYTES = 4 * 1024 * 1024;
+const LOG_COPY_BYTES = 4 * 1024 * 1024;
 /** How long a replica may take to receive a version, or to make it final. */
 const REPLICATION_WAIT_MS = 10_000;
 /** How long a flush may take. */
@@ -21,6 +30,9 @@ const SLICE_MS = 5;
 const EXTRACT_CALL_MS = 1000;
 
 const STORE_PREFIX = 'tsdb/';
+
+/** What a call will read. An undefined range needs no load. */
+type Ranges = readonly (FileRange | undefined)[];
 
 /** Access to one vnode through its engine. */
 export interface ImageSource {
@@ -42,7 +54,15 @@ export async function pinImage(
   await until(source, isApplied, REPLICATION_WAIT_MS, `has not received version ${minVersion}`);
   const isFlushed = (vnode: Vnode): boolean => vnode.flushUpTo(minVersion);
   await until(source, isFlushed, FLUSH_WAIT_MS, 'has not finished its flush');
-  const { healer, store, meta, pins, config, proofs } = source.vnode();
+  const locate = ({ fs, folder, proofs, store }: Vnode): Ranges => [
+    ...metaLogRanges(fs, folder),
+    proofs.locate(store.flushedVersion + 1),
+  ];
+  return afterLoading(source, locate, () => pinFiles(source.vnode(), movingUids));
+}
+
+function pinFiles(vnode: Vnode, movingUids: Uint8Array | undefined): PinnedImage {
+  const { healer, store, meta, pins, config, proofs } = vnode;
   const snapshot = store.healer.holes.length > 0 ? undefined : healer.openSnapshot('image');
   if (snapshot === undefined)
     throw new TaosError(ErrorCode.TDB_FILE_CORRUPTED, undefined, {
@@ -107,7 +127,28 @@ export interface Piece {
  * Reads a piece of a file. If the file is damaged, this reports it to the healer and throws, with
  * its last piece at the latest.
  */
-export function readPiece({ pins, healer }: Vnode, piece: Piece): Uint8Array {
+export function readPiece(source: ImageSource, piece: Piece): Uint8Array | Promise<Uint8Array> {
+  const { pins, fs } = source.vnode();
+  const { snapshot, queues } = pins.use(piece.pinId);
+  const { file, offset } = piece;
+  const read = (): Uint8Array => readLoadedPiece(source.vnode(), piece);
+  const fileBytes = snapshot.files[file]?.size ?? 0;
+  const length = Math.min(piece.length, fileBytes - offset);
+  const path = length > 0 ? snapshot.pathOf?.(file) : undefined;
+  if (fs.loads === undefined || path === undefined) return read();
+
+  // A backup reads several files at once, so each has its own queue.
+  const queue = queues.get(file) ?? new PieceQueue(fs.loads);
+  queues.set(file, queue);
+  const range = { path, position: offset, length, fileBytes, isUnopened: true };
+  return queue.add(range, read).finally(() => {
+    if (offset + length < fileBytes || !queue.isEmpty) return;
+    queue.close();
+    queues.delete(file);
+  });
+}
+
+function readLoadedPiece({ pins, healer }: Vnode, piece: Piece): Uint8Array {
   const pin = pins.use(piece.pinId);
   try {
     return readChecked(pin, piece);
@@ -138,7 +179,19 @@ function readChecked({ snapshot, reads }: Pin, { file, offset, length }: Piece):
  * less than that first waits until all records now in its WAL are final. `after` is the caller's
  * proof of the record before `from`.
  */
-export async function copyLog(
+export function copyLog(
+  source: ImageSource,
+  from: number,
+  after?: RecordProof,
+): LogCopy | undefined | Promise<LogCopy | undefined> {
+  const locate = ({ log, proofs }: Vnode): Ranges => [
+    proofs.locate(from),
+    log.locate(from, LOG_COPY_BYTES),
+  ];
+  return afterLoading(source, locate, () => copyLoadedLog(source, from, after));
+}
+
+async function copyLoadedLog(
   source: ImageSource,
   from: number,
   after?: RecordProof,
@@ -163,6 +216,36 @@ export async function copyLog(
   if (copy === undefined) return undefined;
   const proof = (copy.last < from ? after : undefined) ?? proofs.at(copy.last + 1);
   return { ...copy, end, isLeader, proof };
+}
+
+/** Returns final records that end directly before `before`, or undefined if they are not retained. */
+export function copyLogBefore(
+  source: ImageSource,
+  before: number,
+): Uint8Array | undefined | Promise<Uint8Array | undefined> {
+  const locate = ({ log }: Vnode): Ranges => [log.locateBefore(before, LOG_COPY_BYTES)];
+  return afterLoading(source, locate, () => source.vnode().log.copyBefore(before, LOG_COPY_BYTES));
+}
+
+/** Calls `read` once the ranges are cached, which is at once if they need no load. */
+function afterLoading<T>(
+  source: ImageSource,
+  locate: (vnode: Vnode) => Ranges,
+  read: () => T | Promise<T>,
+): T | Promise<T> {
+  const vnode = source.vnode();
+  const { loads } = vnode.fs;
+  if (loads === undefined) return read();
+  const ranges = locate(vnode).filter((range) => range !== undefined);
+  const loading = loadMissing(loads, ranges);
+  if (loading === undefined) return read();
+  return loading.then(async (evict) => {
+    try {
+      return await read();
+    } finally {
+      evict();
+    }
+  });
 }
 
 async function until(

@@ -5,11 +5,12 @@
  * there may be thousands, are reference-counted by the store instead.
  */
 import { crc32 } from 'node:zlib';
-import type { FileHandle, FileSystem } from '@tdnode/common';
+import { isSystemError, type FileHandle, type FileRange, type FileSystem } from '@tdnode/common';
 import type { SnapshotFile, SnapshotSource } from '@tdnode/sync';
 import type { PinnedSegments } from '@tdnode/tsdb';
 
 const READ_BYTES = 1024 * 1024;
+const MANIFEST = 'tsdb/manifest';
 
 /** The input of `openSnapshot`. */
 export interface SnapshotOf {
@@ -49,10 +50,7 @@ export function openSnapshot({ fs, folder, version, segments, undo }: SnapshotOf
   };
   try {
     const files: PinnedFile[] = [
-      ...fs
-        .list(`${folder}/meta`)
-        .filter((name) => name.endsWith('.log'))
-        .map((name) => hold(`meta/${name}`)),
+      ...metaLogNames(fs, folder).map(hold),
       ...(segments?.files ?? []).map((file) => ({
         name: `tsdb/${file.name}`,
         size: file.size,
@@ -61,20 +59,47 @@ export function openSnapshot({ fs, folder, version, segments, undo }: SnapshotOf
       })),
       ...(undo?.files ?? []),
       // The manifest comes last, and is omitted before the first flush, when there is none.
-      ...(version > 0 && segments !== undefined
-        ? [inMemory('tsdb/manifest', segments.manifest)]
-        : []),
+      ...(version > 0 && segments !== undefined ? [inMemory(MANIFEST, segments.manifest)] : []),
     ];
     const read = (file: number, offset: number, length: number): Uint8Array => {
       const pinned = files[file]!;
       const bytes = new Uint8Array(Math.max(0, Math.min(length, pinned.size - offset)));
       return bytes.subarray(0, pinned.read(bytes, offset));
     };
-    return { version, files, read, release };
+    const pathOf = (file: number): string | undefined => {
+      const { name } = files[file]!;
+      return name === MANIFEST ? undefined : `${folder}/${name}`;
+    };
+    return { version, files, read, pathOf, release };
   } catch (error) {
     release();
     throw error;
   }
+}
+
+/** The files that opening a snapshot reads in full. */
+export function metaLogRanges(fs: FileSystem, folder: string): FileRange[] {
+  try {
+    return metaLogNames(fs, folder).map((name) => wholeFile(fs, `${folder}/${name}`));
+  } catch (error) {
+    // Opening the snapshot meets the same error, and knows whether it means damage.
+    if (isSystemError(error)) return [];
+    throw error;
+  }
+}
+
+function wholeFile(fs: FileSystem, path: string): FileRange {
+  const handle = fs.open(path, 'read');
+  try {
+    return { path, position: 0, length: handle.size() };
+  } finally {
+    handle.close();
+  }
+}
+
+function metaLogNames(fs: FileSystem, folder: string): string[] {
+  const names = fs.list(`${folder}/meta`).filter((name) => name.endsWith('.log'));
+  return names.map((name) => `meta/${name}`);
 }
 
 function inMemory(name: string, bytes: Uint8Array): PinnedFile {

@@ -10,6 +10,7 @@ import type {
 import type { LogRecord } from '@tdnode/wal';
 import { RecordType } from '../record-type.ts';
 import { installFiles, stagingFolder } from './install.ts';
+import { MetaLoad } from './meta-load.ts';
 import type { Store } from '@tdnode/tsdb';
 import type { VnodeHealer } from '../heal/vnode-healer.ts';
 import type { WaitingWrites } from './waiting-writes.ts';
@@ -42,11 +43,13 @@ export class VnodeMachine implements StateMachine {
   readonly #fs: FileSystem;
   readonly #folder: string;
   readonly #host: MachineHost;
+  readonly #metaLoad: MetaLoad;
 
   constructor(fs: FileSystem, folder: string, host: MachineHost) {
     this.#fs = fs;
     this.#folder = folder;
     this.#host = host;
+    this.#metaLoad = new MetaLoad(fs, folder);
   }
 
   apply(records: readonly LogRecord[], upTo: number): void {
@@ -97,7 +100,7 @@ export class VnodeMachine implements StateMachine {
   }
 
   openSnapshot(): SnapshotSource | undefined {
-    return this.#host.healer.openSnapshot();
+    return this.#metaLoad.whenLoaded(() => this.#host.healer.openSnapshot());
   }
 
   noteCorrupt(name: string): void {
