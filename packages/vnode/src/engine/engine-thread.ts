@@ -2,6 +2,7 @@
  * Entry point of an engine thread: runs an `Engine` on the real disk, clock and event loop, behind
  * a MessagePort.
  */
+import { readdir, stat } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import {
   parentPort,
@@ -34,6 +35,7 @@ import { flattenResponse, restoreRequests, type PostedToEngine } from './flat-me
 import { nodeScheduler, type PostFromEngine, type Scheduler } from './port.ts';
 import type { ToEngine } from './protocol.ts';
 import type { EngineData } from './start-engines.ts';
+import { loadVnodeFiles } from './startup-load.ts';
 
 /**
  * Maximum number of queued messages that one `drain` passes to the engine. More would delay the
@@ -141,8 +143,21 @@ function attach({ requester, port: own }: Extract<ToEngine, { kind: 'attach' }>)
   });
 }
 
-port.on('message', (message: PostedToEngine) => drain(port, message));
-engine.start();
-collectWhenIdle();
-if (services.pool !== undefined) collectWhenTight(services.pool);
-startPurgingDropped(data, services);
+/** Until this is called, messages wait in the port. */
+function start(parent: MessagePort): void {
+  parent.on('message', (message: PostedToEngine) => drain(parent, message));
+  engine.start();
+  collectWhenIdle();
+  if (services.pool !== undefined) collectWhenTight(services.pool);
+  startPurgingDropped(data, services);
+}
+
+const loading = loadVnodeFiles({
+  fs,
+  folders: { list: (folder) => readdir(folder), sizeOf: async (path) => (await stat(path)).size },
+  dataDirs: [data.dataDir, ...data.secondaryDirs],
+  index: data.index,
+  count: data.count,
+});
+if (loading === undefined) start(port);
+else void loading.then(() => start(port));
