@@ -5,7 +5,6 @@
 import {
   Prefetcher,
   isSystemError,
-  observedRead,
   type FileRange,
   type FileSystem,
   type LoadQueue,
@@ -16,8 +15,10 @@ import { CONFIG, vnodeFolder, vnodeIds } from './vnode-folder.ts';
 const LOADED_BYTES = 128 * 1024 * 1024;
 /** The vnodes whose folders are listed at once. */
 const VNODES_AT_ONCE = 16;
-/** The vnodes whose configuration is read to find out whether files are cached. */
+/** At most so many configurations are read to find out whether reads are slow. */
 const PROBED_VNODES = 3;
+/** Loads would cost more than they save if a small file is read within this time. */
+const FAST_READ_MS = 0.5;
 
 /** By folder of a vnode, the files that opening it reads. */
 const FILES_READ: readonly (readonly [folder: string, names: RegExp])[] = [
@@ -42,7 +43,7 @@ export interface StartingEngine {
   readonly count: number;
 }
 
-/** Returns undefined if the files seem to be cached, so that the engine can start at once. */
+/** Returns undefined if the files are cached or the disk is fast, so that the engine can start at once. */
 export function loadVnodeFiles(engine: StartingEngine): Promise<void> | undefined {
   const { fs, dataDirs, index, count } = engine;
   const vnodes = dataDirs.flatMap((dataDir) =>
@@ -50,26 +51,26 @@ export function loadVnodeFiles(engine: StartingEngine): Promise<void> | undefine
       .filter((vgId) => vgId % count === index)
       .map((vgId) => vnodeFolder({ dataDir }, vgId)),
   );
-  const isCold = vnodes.slice(0, PROBED_VNODES).some((vnode) => missesCache(fs, vnode));
-  return isCold ? loadFilesOf(vnodes, engine) : undefined;
+  return vnodes.length > 0 && areReadsSlow(fs, vnodes) ? loadFilesOf(vnodes, engine) : undefined;
 }
 
-/** A running vnode never reads its configuration, so that is the first file to leave the cache. */
-function missesCache(fs: StartingEngine['fs'], vnode: string): boolean {
-  const { loads } = fs;
-  const path = `${vnode}/${CONFIG}`;
-  try {
-    const handle = fs.open(path, 'read');
+/** Judges by the configurations, which a running vnode never reads, so that they leave the cache first. */
+function areReadsSlow(fs: StartingEngine['fs'], vnodes: readonly string[]): boolean {
+  const { clock, cache } = fs.loads;
+  for (const vnode of vnodes.slice(0, PROBED_VNODES)) {
+    const began = clock.monotonic();
     try {
-      observedRead({ path, handle, loads }, new Uint8Array(1), 0);
-    } finally {
-      handle.close();
+      fs.readFile(`${vnode}/${CONFIG}`);
+    } catch (error) {
+      // Opening the vnode meets the same error, and reports it.
+      if (isSystemError(error)) continue;
+      throw error;
     }
-  } catch (error) {
-    // Opening the vnode meets the same error, and reports it.
-    if (!isSystemError(error)) throw error;
+    if (clock.monotonic() - began < FAST_READ_MS) return false;
+    if (cache.hasUsedDisk()) return true;
   }
-  return loads.isWary(loads.clock.monotonic());
+  // Every read was slow, as on a network file system, which does not count as a disk.
+  return true;
 }
 
 async function loadFilesOf(vnodes: readonly string[], engine: StartingEngine): Promise<void> {
