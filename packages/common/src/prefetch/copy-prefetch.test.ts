@@ -79,7 +79,7 @@ test('a copy loads again what another one has evicted', () => {
 
 test('bytes that no load brings are read all the same', () => {
   const disk = coldDisk();
-  disk.has = () => false;
+  disk.uncached = (ranges) => [...ranges];
   const prefetch = new CopyPrefetch(disk.fs.loads, () => {});
   const answers = [0, 1, 2].map(() => {
     const mayRead = prefetch.mayRead(pieceAt(0));

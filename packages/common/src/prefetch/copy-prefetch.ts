@@ -80,7 +80,7 @@ export class CopyPrefetch {
     this.#leave(index < 0 ? this.#stretches.length : index);
     if (index < 0) {
       // Asking about a file that is not opened might wait for its inode.
-      if (read.isUnopened !== true && this.#loads.cache.has(read) === true) return true;
+      if (read.isUnopened !== true && this.#loads.isCached(read) === true) return true;
       this.#stretches.push(this.#newStretch(read, read.fileBytes));
     }
     const stretch = this.#stretches[0]!;
@@ -94,7 +94,7 @@ export class CopyPrefetch {
     const wasReloaded = this.#reload?.path === read.path && this.#reload.from === read.position;
     this.#endReload();
     // Bytes that even a second load has not brought are unreadable, and the read must report that.
-    if (wasReloaded || this.#loads.cache.has(read) !== false) return true;
+    if (wasReloaded || this.#loads.isCached(read) !== false) return true;
     this.#reload = this.#newStretch(read, read.position + read.length);
     return this.#reload.prefetch.reach(this.#reload.to);
   }

@@ -13,7 +13,7 @@ export function loadMissing(
   loads: LoadQueue,
   ranges: readonly FileRange[],
 ): Promise<EvictLoaded> | undefined {
-  const missing = ranges.filter((range) => range.length > 0 && loads.cache.has(range) !== true);
+  const missing = ranges.filter((range) => range.length > 0 && loads.isCached(range) !== true);
   if (missing.length === 0) return undefined;
   const prefetcher = new Prefetcher(loads, 'background');
   return new Promise((resolve) => {

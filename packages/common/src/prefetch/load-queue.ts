@@ -91,6 +91,12 @@ export class LoadQueue {
     return now < this.#waryUntil;
   }
 
+  /** Whether a read would not wait for the disk. Undefined if the system cannot tell. */
+  isCached(range: FileRange): boolean | undefined {
+    const uncached = range.length > 0 ? this.cache.uncached([range]) : [];
+    return uncached && uncached.length === 0;
+  }
+
   diskOf(path: string): DiskHealth | undefined {
     return this.#disks?.of(path);
   }

@@ -23,8 +23,7 @@ export function observedRead(file: ObservedFile, into: Uint8Array, position: num
   let began = loads.clock.monotonic();
   if (prefetcher?.checksReads === true && loads.isWary(began)) {
     const length = Math.min(into.length, handle.size() - position);
-    const uncached = length > 0 ? loads.cache.uncached([{ path, position, length }]) : undefined;
-    if (uncached?.length === 1) prefetcher.noteMiss(0, 0);
+    if (loads.isCached({ path, position, length }) === false) prefetcher.noteMiss(0, 0);
     else prefetcher.noteCachedRead();
     began = loads.clock.monotonic();
   }

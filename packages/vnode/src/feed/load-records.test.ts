@@ -80,9 +80,9 @@ test('times are read without a load only from the tail, and none are loaded twic
 test('neither the tail nor cached records are loaded, and the tail is not even checked', () => {
   const { disk, host, read } = longLog();
   let checks = 0;
-  disk.has = () => {
+  disk.uncached = () => {
     checks++;
-    return true;
+    return [];
   };
   disk.load = () => expect.unreachable();
   expect(read({ from: host.vnode.appliedVersion - 10 }).status).toBe('ok');

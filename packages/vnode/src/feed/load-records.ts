@@ -20,7 +20,7 @@ function* load({ fs }: Vnode, locate: () => NextRead | undefined): Loading {
   if (prefetcher === undefined || fs.loads === undefined) return;
   const read = locate();
   if (read === undefined) return;
-  const isCached = fs.loads.cache.has(read);
+  const isCached = fs.loads.isCached(read);
   if (isCached === true) return;
   const { path, position, length, fileBytes } = read;
   // The reader's next requests gain from a load beyond this one only if they can tell that it is cached.
