@@ -5,6 +5,8 @@ import type { FileCache, FileRange, WantedRange } from './file-cache.ts';
 
 /** Background loads that run at once if no query needs the disk. One always may, so that no job starves. */
 const MAX_BACKGROUND_LOADS = 4;
+/** The share of the slots that syncs may take, so that loads go on during slow ones. */
+const SYNC_SHARE = 1 / 4;
 /** After a read from a disk, reads are checked beforehand for this long. */
 const WARY_MS = 10_000;
 /** Load numbers wrap at this, to fit their cell in `DiskHealth`. */
@@ -39,7 +41,7 @@ export interface LoadQueueOptions {
 
 interface RunningLoad {
   readonly number: number;
-  readonly priority: ReadPriority;
+  readonly priority: ReadPriority | 'sync';
   readonly disk: DiskHealth | undefined;
 }
 
@@ -53,7 +55,7 @@ export class LoadQueue {
   readonly cache: FileCache;
   readonly clock: LoadQueueOptions['clock'];
   readonly soon: LoadQueueOptions['soon'];
-  /** The open prefetchers that are cold. They share the memory for reading ahead. */
+  /** The open prefetchers of queries that are cold. They share the memory for reading ahead. */
   coldReaders = 0;
   readonly #slots: number;
   readonly #disks: LoadQueueOptions['disks'];
@@ -63,6 +65,7 @@ export class LoadQueue {
   };
   /** Oldest first. */
   readonly #running: RunningLoad[] = [];
+  readonly #waitingSyncs = new Set<() => void>();
   #lastNumber = 0;
   #waryUntil = -Infinity;
 
@@ -93,6 +96,24 @@ export class LoadQueue {
     this.#waiting[owner.priority].removeAll(owner);
   }
 
+  /**
+   * Calls `start` once a background job may sync a file on the pool. The sync takes a slot, and so no
+   * thread from the WAL. The returned call, made once, frees that slot or withdraws the request.
+   */
+  addSync(path: string, start: () => void): () => void {
+    let running: RunningLoad | undefined;
+    const run = (): void => {
+      running = this.#takeSlot('sync', this.diskOf(path));
+      start();
+    };
+    this.#waitingSyncs.add(run);
+    this.#startLoads();
+    return () => {
+      this.#waitingSyncs.delete(run);
+      if (running !== undefined) this.#freeSlot(running);
+    };
+  }
+
   /** Counts a read for which the thread itself has waited. */
   countBlockingRead(path: string, bytes: number, tookMs: number): void {
     this.#waryUntil = this.clock.monotonic() + WARY_MS;
@@ -101,17 +122,35 @@ export class LoadQueue {
   }
 
   #startLoads(): void {
-    while (this.#running.length < this.#slots) {
+    this.#startSyncs();
+    while (this.#hasFreeSlot) {
       const load = this.#nextLoad();
       if (load === undefined) return;
       this.#start(load);
     }
   }
 
+  get #hasFreeSlot(): boolean {
+    return this.#running.length < this.#slots;
+  }
+
+  #countRunning(wanted: RunningLoad['priority']): number {
+    return this.#running.filter(({ priority }) => priority === wanted).length;
+  }
+
+  /** Syncs go before loads, because writes may be waiting for a flush. */
+  #startSyncs(): void {
+    for (const run of this.#waitingSyncs) {
+      if (!this.#hasFreeSlot || this.#countRunning('sync') >= this.#slots * SYNC_SHARE) return;
+      this.#waitingSyncs.delete(run);
+      run();
+    }
+  }
+
   #nextLoad(): Load | undefined {
     const { query, background } = this.#waiting;
-    const inBackground = this.#running.filter(({ priority }) => priority === 'background').length;
-    const forQueries = this.#running.length - inBackground;
+    const inBackground = this.#countRunning('background');
+    const forQueries = this.#countRunning('query');
     // While queries keep the disk busy, background jobs get one slot.
     if (inBackground === 0 && forQueries > 0) return background.shift() ?? query.shift();
     if (!query.isEmpty) return query.shift();
@@ -119,12 +158,9 @@ export class LoadQueue {
   }
 
   #start({ owner, range, done }: Load): void {
-    this.#lastNumber = (this.#lastNumber % MAX_LOAD_NUMBER) + 1;
     const disk = this.diskOf(range.path);
-    const running = { number: this.#lastNumber, priority: owner.priority, disk };
+    const running = this.#takeSlot(owner.priority, disk);
     const began = this.clock.monotonic();
-    this.#running.push(running);
-    this.#markOldest(disk);
     this.cache.load(range, (missing) => {
       const now = this.clock.monotonic();
       const bytes = diskBytesOf(range, missing);
@@ -132,11 +168,23 @@ export class LoadQueue {
         this.#waryUntil = now + WARY_MS;
         disk?.countRead(bytes, now - began);
       }
-      this.#running.splice(this.#running.indexOf(running), 1);
-      this.#markOldest(disk);
-      this.#startLoads();
+      this.#freeSlot(running);
       done(missing);
     });
+  }
+
+  #takeSlot(priority: RunningLoad['priority'], disk: DiskHealth | undefined): RunningLoad {
+    this.#lastNumber = (this.#lastNumber % MAX_LOAD_NUMBER) + 1;
+    const running = { number: this.#lastNumber, priority, disk };
+    this.#running.push(running);
+    this.#markOldest(disk);
+    return running;
+  }
+
+  #freeSlot(running: RunningLoad): void {
+    this.#running.splice(this.#running.indexOf(running), 1);
+    this.#markOldest(running.disk);
+    this.#startLoads();
   }
 
   /** Shows the watchdog which load has waited longest for a disk. */

@@ -56,7 +56,7 @@ export class Prefetcher implements DiskReads {
   #isCold = false;
   #hasMissedInStep = false;
   #cachedReads = 0;
-  /** The calls of `load` that are not done. */
+  /** The calls of `load` and `waitForSync` that are not done. */
   #loading = 0;
   #awaited: (() => boolean)[] = [];
   #onReady: (() => void) | undefined;
@@ -109,7 +109,8 @@ export class Prefetcher implements DiskReads {
   turnCold(): void {
     if (this.#isCold || this.#isClosed) return;
     this.#isCold = true;
-    this.#queue.coldReaders++;
+    // Every vnode is scrubbed nearly all the time, which must not shorten the rounds of queries.
+    if (this.priority === 'query') this.#queue.coldReaders++;
   }
 
   noteCachedRead(): void {
@@ -169,6 +170,26 @@ export class Prefetcher implements DiskReads {
     if (this.#loading > 0 && !hasArrived()) this.#awaited.push(hasArrived);
   }
 
+  /** As `LoadQueue.addSync`. */
+  addSync(path: string, start: () => void): () => void {
+    return this.#queue.addSync(path, start);
+  }
+
+  /** Asks the driver not to resume the work before the returned call is made, which must happen once. */
+  waitForSync(): () => void {
+    let hasEnded = false;
+    this.#loading++;
+    // The wait does not count as one for a read.
+    this.#lastPath = undefined;
+    this.waitFor(() => hasEnded);
+    return () => {
+      if (this.#isClosed) return;
+      hasEnded = true;
+      this.#loading--;
+      this.#reviewWaits();
+    };
+  }
+
   /** Calls `onReady` once the work no longer `isWaiting`, which it must be now. `close` cancels the call. */
   whenReady(onReady: () => void): void {
     const { clock } = this.#queue;
@@ -184,7 +205,7 @@ export class Prefetcher implements DiskReads {
     if (this.#isClosed) return;
     this.#isClosed = true;
     if (!this.#isCold) return;
-    this.#queue.coldReaders--;
+    if (this.priority === 'query') this.#queue.coldReaders--;
     this.#queue.cancel(this);
     this.#loading = 0;
     this.#awaited = [];

@@ -12,6 +12,7 @@ export class SequentialPrefetch {
   readonly #prefetcher: Prefetcher;
   readonly #path: string;
   readonly #end: number;
+  readonly #aheadBytes: number;
   #requestedTo: number;
   /** Where each unfinished request begins, ascending. */
   readonly #loading: number[] = [];
@@ -20,7 +21,9 @@ export class SequentialPrefetch {
   #isOpened = false;
   #isClosed = false;
 
-  constructor(prefetcher: Prefetcher, { path, position, length }: FileRange) {
+  /** `files` is the number of files that the reader goes through side by side. */
+  constructor(prefetcher: Prefetcher, { path, position, length }: FileRange, files = 1) {
+    this.#aheadBytes = Math.min(AHEAD_BYTES, prefetcher.roundBytes / files);
     this.#prefetcher = prefetcher;
     this.#path = path;
     this.#requestedTo = position;
@@ -32,15 +35,16 @@ export class SequentialPrefetch {
    * Otherwise the reader should yield once, and its driver then waits for them.
    */
   reach(to: number): boolean {
-    const wantedTo = to + Math.min(AHEAD_BYTES, this.#prefetcher.roundBytes);
+    const wantedTo = to + Math.min(this.#aheadBytes, this.#prefetcher.roundBytes);
     while (this.#requestedTo < Math.min(wantedTo, this.#end)) this.#requestNext();
     const hasArrived = (): boolean => (this.#loading[0] ?? Infinity) >= to;
     this.#prefetcher.waitFor(hasArrived);
     return hasArrived();
   }
 
-  /** Announces that the reader no longer needs the bytes before `to`. */
+  /** Announces that the reader no longer needs the bytes before `to`, even if it has skipped them. */
   pass(to: number): void {
+    this.#requestedTo = Math.max(this.#requestedTo, to);
     const isPassed = ({ position, length }: FileRange): boolean => position + length <= to;
     if (!this.#loaded.some(isPassed)) return;
     for (const range of this.#loaded) if (isPassed(range)) this.#prefetcher.evict(range);
