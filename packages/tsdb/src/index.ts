@@ -11,6 +11,8 @@ export { RetentionClock } from './retention/retention-clock.ts';
 export type { RetentionClockState } from './retention/retention-clock.ts';
 export type { StoredPart } from './retention/stored-parts.ts';
 export { PartitionSpan } from './partition.ts';
+export { backgroundPrefetcher, type BackgroundSteps } from './prefetch/background-steps.ts';
+export { withLoadedFiles } from './prefetch/whole-files.ts';
 export { OpenFiles } from './manifest/open-files.ts';
 export { CacheEntry, PageCache } from './segment/page-cache.ts';
 export { statedFormat } from './segment/footer.ts';

@@ -1,7 +1,7 @@
 /**
  * Merges adjacent files of a partition into one. It resolves duplicate timestamps, joins short runs
  * (a run is the rows of one table in one block), and omits dropped tables, dropped columns and
- * deleted rows. The generator yields after about a block's worth of rows.
+ * deleted rows. The generator yields after about a block's worth of rows, and to wait for the disk.
  *
  * Each table takes the cheapest correct path. A single long block, and blocks that are at least
  * half full and overlap no other rows, are copied without decoding, unless the output's format encodes
@@ -15,7 +15,6 @@ import { MergeCursor } from '../cursor/merge-cursor.ts';
 import type { DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { ScratchPool } from '../cursor/scratch.ts';
 import type { SegmentEntry, TimeRange } from '../manifest/manifest.ts';
-import type { IndexedFile } from '../manifest/segment-file.ts';
 import { hasStrings, type ColumnKind } from '../segment/layouts.ts';
 import { hasSorted } from '../segment/segment-format.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
@@ -23,6 +22,7 @@ import { allRuns, type StoredRun } from '../segment/table-runs.ts';
 import { clipRanges, firstReaching } from '../time-ranges.ts';
 import { blockRowsFor } from '../segment/segment-writer.ts';
 import { DecodedBlocks } from './decoded-blocks.ts';
+import { InputPrefetch, MergeWindow, pathOf, type InputFile } from './input-prefetch.ts';
 
 /** Rows to process between yields. Each table counts as `TABLE_ROWS` extra rows. */
 const STEP_ROWS = 2048;
@@ -33,7 +33,7 @@ const NO_RANGES: readonly TimeRange[] = [];
 /** The input files and settings of a compaction. */
 export interface CompactionInput {
   /** Files of one partition, oldest first. */
-  readonly files: readonly IndexedFile[];
+  readonly files: readonly InputFile[];
   readonly seq: number;
   /** The `maxVersion` of the output. Default: the highest among the inputs. */
   readonly maxVersion?: number;
@@ -53,16 +53,23 @@ export function* runCompaction(
   input: CompactionInput,
   output: SegmentOutput,
 ): Generator<void, void> {
-  const mayHaveStrings = input.files.some((file) => file.reader().layouts.some(hasStrings));
-  output.begin(input.files[0]!.entry.partition, input.seq, mayHaveStrings);
-  yield* new Merge(input, output).run();
+  const prefetch = new InputPrefetch(input.files);
+  try {
+    yield* prefetch.open();
+    const mayHaveStrings = input.files.some((file) => file.reader().layouts.some(hasStrings));
+    output.begin(input.files[0]!.entry.partition, input.seq, mayHaveStrings);
+    yield* new Merge(input, output, prefetch).run();
+  } finally {
+    prefetch.close();
+  }
   const versions = input.files.map((file) => file.entry.info.maxVersion);
-  output.finish(input.maxVersion ?? Math.max(...versions));
+  yield* output.finish(input.maxVersion ?? Math.max(...versions));
 }
 
 class Merge {
   readonly #input: CompactionInput;
   readonly #output: SegmentOutput;
+  readonly #prefetch: InputPrefetch;
   readonly #walks: Generator<StoredRun, void>[];
   /** The next run of each file. */
   readonly #heads: (StoredRun | void)[];
@@ -76,7 +83,8 @@ class Merge {
   /** By file, the ranges in which the table's rows are not deleted. */
   readonly #visible: (readonly TimeRange[])[] = [];
 
-  constructor(input: CompactionInput, output: SegmentOutput) {
+  constructor(input: CompactionInput, output: SegmentOutput, prefetch: InputPrefetch) {
+    this.#prefetch = prefetch;
     this.#input = input;
     this.#output = output;
     this.#walks = input.files.map((file) => allRuns(file.reader()));
@@ -84,11 +92,17 @@ class Merge {
   }
 
   *run(): Generator<void, void> {
+    const prefetch = this.#prefetch;
     let work = 0;
     for (let tid = this.#nextTable(); tid !== Infinity; tid = this.#nextTable()) {
+      if (!prefetch.hasPagesThrough(tid)) yield* prefetch.loadPagesThrough(tid);
+      this.#collectRuns(tid);
       const columns = this.#input.columnsOf(tid, this.#runs);
-      if (columns !== undefined && !this.#writeDirectly(tid, columns))
-        yield* this.#copyOrMerge(tid, columns);
+      if (columns !== undefined) {
+        if (this.#isSmall && !prefetch.hasBlocks(this.#runs))
+          yield* prefetch.loadBlocks(this.#runs);
+        if (!this.#writeDirectly(tid, columns)) yield* this.#copyOrMerge(tid, columns);
+      }
       for (const { block } of this.#runs) if (block.tidLast === tid) this.#decoded.close(block);
       work += this.#rows + TABLE_ROWS;
       if (work < STEP_ROWS) continue;
@@ -97,17 +111,27 @@ class Merge {
     }
   }
 
-  /** Collects the runs of the lowest tid that is left, and returns it; Infinity at the end. */
+  /** Whether the current table's blocks are loaded at once. All that `#writeDirectly` accepts are. */
+  get #isSmall(): boolean {
+    return this.#runs.length === 1 || this.#rows < this.#output.sizes.shortRows;
+  }
+
+  /** The lowest tid that is left; Infinity at the end. */
   #nextTable(): number {
-    const heads = this.#heads;
     let tid = Infinity;
-    for (const head of heads) if (head !== undefined && head.tid < tid) tid = head.tid;
+    for (const head of this.#heads) if (head !== undefined && head.tid < tid) tid = head.tid;
+    return tid;
+  }
+
+  #collectRuns(tid: number): void {
+    const heads = this.#heads;
     this.#runs.length = this.#rows = 0;
     if (this.#withDeletes.size > 0) this.#withDeletes.clear();
     for (let i = 0; i < heads.length; i++) {
       let head = heads[i];
       this.#visible[i] = NO_RANGES;
       if (head === undefined || head.tid !== tid) continue;
+      this.#prefetch.passTo(head);
       const visible = this.#input.visible(this.#input.files[i]!.entry, tid);
       this.#visible[i] = visible;
       for (; head !== undefined && head.tid === tid; head = this.#walks[i]!.next().value) {
@@ -118,7 +142,6 @@ class Merge {
       }
       heads[i] = head;
     }
-    return tid;
   }
 
   /**
@@ -161,6 +184,8 @@ class Merge {
       }
       if (next < i) yield* this.#writeMerged(tid, columns, runs.slice(next, i), to);
       next = i + 1;
+      this.#prefetch.passTo(runs[i]!);
+      yield* this.#prefetch.loadBlocks([runs[i]!]);
       this.#output.addCopy(block.raw());
       yield;
     }
@@ -192,17 +217,38 @@ class Merge {
       (file, i) => new FileLane([file], tid, spec, () => clipRanges(this.#visible[i]!, spec)),
     );
     const options = { duplicates, blockRows, coalesceBelow: blockRows / 2, scratches };
+    const window = this.#windowOver(runs, blockRows);
+    if (window !== undefined) yield* window.loadAfter(-Infinity);
     const cursor = new MergeCursor(lanes, spec, { ...options, onClose: () => {} });
     try {
       for (let block = cursor.next(); block !== undefined; block = cursor.next()) {
         const vectors = isStored.map((isThere, i) => (isThere ? block.column(i) : undefined));
         const source = { schemaVersion, columns: kinds, ts: block.ts(), vectors };
         this.#output.addRows(tid, source, 0, block.rows);
+        // Other work may reuse the block's memory at a yield.
+        const writtenTo = source.ts[block.rows - 1]!;
         if (this.#rows >= STEP_ROWS) yield;
+        if (window !== undefined) yield* window.loadAfter(writtenTo);
       }
     } finally {
       cursor.close();
     }
+  }
+
+  /** Undefined if all blocks of the runs are loaded. */
+  #windowOver(runs: readonly StoredRun[], blockRows: number): MergeWindow | undefined {
+    if (this.#prefetch.hasBlocks(runs)) return undefined;
+    const visibleRuns = runs.filter((run) => !this.#isDeleted(run));
+    return new MergeWindow(this.#prefetch, visibleRuns, blockRows);
+  }
+
+  /** Whether none of a run's rows is left, so that its block is not read. */
+  #isDeleted(run: StoredRun): boolean {
+    if (!this.#withDeletes.has(run)) return false;
+    const file = this.#input.files.findIndex(({ path }) => path === pathOf(run));
+    const visible = this.#visible[file]!;
+    const range = visible[firstReaching(visible, run.tsFirst)];
+    return range === undefined || range.from > run.tsLast;
   }
 }
 

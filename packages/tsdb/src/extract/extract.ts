@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib';
+import type { LoadQueue } from '@tdnode/common';
 import { planCompactions } from '../compact/plan.ts';
 import { runCompaction, type CompactionInput } from '../compact/run.ts';
 import { SegmentOutput, type OutputOptions } from '../flush/output.ts';
@@ -7,6 +8,8 @@ import { encodeManifest } from '../manifest/format.ts';
 import { MANIFEST } from '../manifest/manifest-file.ts';
 import { segmentName, type SegmentEntry } from '../manifest/manifest.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
+import { BackgroundSteps } from '../prefetch/background-steps.ts';
+import { openIndex } from '../prefetch/index-prefetch.ts';
 import type { AppendTarget } from '../segment/file-appender.ts';
 import { hasSorted } from '../segment/segment-format.ts';
 import type { SegmentFormats } from '../segment/segment-types.ts';
@@ -30,6 +33,7 @@ export interface ExtractSource
     Pick<CompactionInput, 'columnsOf' | 'duplicates' | 'scratches'>,
     Pick<OutputOptions, 'comp' | 'formats' | 'sizes'> {
   readonly files: FileSet;
+  readonly loads: LoadQueue | undefined;
   readonly isWanted: TableFilter;
   /** The limit of a merged file. */
   readonly maxFileBytes: number;
@@ -43,17 +47,17 @@ export interface ExtractSource
  */
 export class Extract {
   /** Yields undefined where other work may run. Throws CorruptionError. */
-  readonly pieces: Generator<ExtractPiece | undefined, void>;
+  readonly pieces: BackgroundSteps<ExtractPiece | undefined, void>;
   readonly #source: ExtractSource;
 
   constructor(source: ExtractSource) {
     this.#source = source;
-    this.pieces = this.#run();
+    this.pieces = new BackgroundSteps(this.#run(), source.loads);
   }
 
   /** Must be called once. */
   close(): void {
-    this.pieces.return();
+    this.pieces.close();
     this.#source.release();
   }
 
@@ -108,7 +112,7 @@ export class Extract {
     seq: number,
   ): Generator<ExtractPiece | undefined, SegmentEntry | undefined> {
     const { comp, sizes } = this.#source;
-    const formats = this.#formatsFor(files);
+    const formats = yield* this.#formatsFor(files);
     const name = segmentName(files[0]!.entry.partition, seq);
     const ready: ExtractPiece[] = [];
     const output = new SegmentOutput({ fs: collector(name, ready), dir: '', comp, formats, sizes });
@@ -132,10 +136,10 @@ export class Extract {
   }
 
   /** Copied strings keep their encoding, so their file keeps its format until a compaction converts it. */
-  #formatsFor(files: readonly SegmentFile[]): SegmentFormats {
+  *#formatsFor(files: readonly SegmentFile[]): Generator<undefined, SegmentFormats> {
     const { formats } = this.#source;
     if (!this.#keepsBlocks(files)) return formats;
-    const { format } = files[0]!.reader();
+    const { format } = yield* openIndex(files[0]!);
     return { ...formats, withStrings: hasSorted(format) ? format : formats.withoutStrings };
   }
 

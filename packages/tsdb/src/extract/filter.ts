@@ -1,25 +1,31 @@
 /** Takes some tables' rows out of one segment file. A run is the rows of one table in one block. */
 import type { SegmentOutput } from '../flush/output.ts';
 import type { SegmentEntry } from '../manifest/manifest.ts';
-import type { IndexedFile } from '../manifest/segment-file.ts';
+import type { SegmentFile } from '../manifest/segment-file.ts';
+import { loadedPages } from '../prefetch/loaded-pages.ts';
+import { SegmentPrefetch } from '../prefetch/segment-prefetch.ts';
+import type { IndexPage } from '../segment/index-page.ts';
 import { columnKinds, hasStrings } from '../segment/layouts.ts';
 import type { RowSource } from '../segment/segment-types.ts';
 import { PAGE_RUNS_MAX } from '../segment/segment-writer.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
-import { allRuns, rowSourceOf } from '../segment/table-runs.ts';
+import { rowSourceOf, runsOfPage } from '../segment/table-runs.ts';
 
 /** Whether the rows of a table are copied. */
 export type TableFilter = (tid: number) => boolean;
 
 /** Estimates from the index what `filterFile` writes. Returns undefined if that is nothing. */
 export function* predictEntry(
-  file: IndexedFile,
+  file: SegmentFile,
   isWanted: TableFilter,
 ): Generator<undefined, SegmentEntry | undefined> {
-  const index = file.reader();
   const found = { rows: 0, tidFirst: Infinity, tidLast: 0 };
-  for (let number = 0; number < index.pages.length; number++) {
-    const { tid, rows, count } = index.page(number).runs;
+  for (const page of loadedPages(file)) {
+    if (page === undefined) {
+      yield;
+      continue;
+    }
+    const { tid, rows, count } = page.runs;
     for (let run = 0; run < count; run++) {
       if (!isWanted(tid[run]!)) continue;
       found.rows += rows[run]!;
@@ -40,17 +46,40 @@ export function* predictEntry(
  * block. Only blocks that also have other tables are decoded. The output's format must be 2 or later.
  */
 export function* filterFile(
-  file: IndexedFile,
+  file: SegmentFile,
   isWanted: TableFilter,
   seq: number,
+  output: SegmentOutput,
+): Generator<void, void> {
+  const prefetch = new SegmentPrefetch(file);
+  try {
+    yield* prefetch.loadRoot();
+    const index = file.reader();
+    prefetch.begin(index.pages);
+    output.begin(file.entry.partition, seq, index.layouts.some(hasStrings));
+    for (let number = 0; number < index.pages.length; number++) {
+      yield* prefetch.loadPage(number);
+      yield* filterPage(index.page(number), isWanted, prefetch, output);
+    }
+  } finally {
+    prefetch.close();
+  }
+  yield* output.finish(file.entry.info.maxVersion);
+}
+
+function* filterPage(
+  page: IndexPage,
+  isWanted: TableFilter,
+  prefetch: SegmentPrefetch,
   output: SegmentOutput,
 ): Generator<void, void> {
   /** The blocks with runs still to come: their numbers in the output, or their decoded rows. */
   const copied = new Map<StoredBlock, number>();
   const decoded = new Map<StoredBlock, RowSource>();
-  output.begin(file.entry.partition, seq, file.reader().layouts.some(hasStrings));
-  for (const run of allRuns(file.reader())) {
+  prefetch.passTo(page.block(0));
+  for (const run of runsOfPage(page)) {
     const { tid, block, begin, rows } = run;
+    if (!prefetch.hasBlock(block) && isWanted(tid)) yield* prefetch.loadBlock(block);
     if (begin === 0 && canCopy(block, isWanted))
       copied.set(block, output.beginCopy(block.raw(), block.tidLast));
     const number = copied.get(block);
@@ -66,7 +95,6 @@ export function* filterFile(
     if (decoded.delete(block)) block.evictDecoded();
     yield;
   }
-  output.finish(file.entry.info.maxVersion);
 }
 
 function canCopy(block: StoredBlock, isWanted: TableFilter): boolean {

@@ -1,6 +1,6 @@
 import { isSystemError, type DiskAccount, type Reservation } from '@tdnode/common';
 import { segmentName, type SegmentEntry } from '../manifest/manifest.ts';
-import type { AppendTarget } from '../segment/file-appender.ts';
+import type { AppendTarget, FileAppender } from '../segment/file-appender.ts';
 import type {
   Compression,
   CopiedRun,
@@ -10,6 +10,9 @@ import type {
   SegmentFormats,
 } from '../segment/segment-types.ts';
 import { SegmentWriter, type AdjacentTables, type BlockSizes } from '../segment/segment-writer.ts';
+
+/** The files of a job that may be syncing while it writes its next one. */
+const MAX_SYNCING_FILES = 3;
 
 /** The location and format of a job's output files. */
 export interface OutputOptions {
@@ -25,7 +28,10 @@ export interface OutputOptions {
  * removes all of them if the job does not complete.
  */
 export class SegmentOutput {
+  /** The files that are complete and synced. */
   readonly entries: SegmentEntry[] = [];
+  /** The complete files that follow those, oldest first. */
+  readonly #syncing: { readonly file: FileAppender; readonly entry: SegmentEntry }[] = [];
   readonly #options: OutputOptions;
   #writer: SegmentWriter | undefined;
   #partition = 0;
@@ -106,12 +112,30 @@ export class SegmentOutput {
     return (this.#writer = new SegmentWriter(fs, path, { comp, format, beforeWrite, ...sizes }));
   }
 
-  /** Finishes the current file, if any rows were added. */
-  finish(maxVersion: number): void {
+  /** Finishes the current file, if any rows were added. Yields only to wait until all files are synced. */
+  *finish(maxVersion: number): Generator<void, void> {
+    yield* this.endFile(maxVersion);
+    yield* this.#commitAllBut(0);
+  }
+
+  /** Like `finish`, which must follow, but the next file may be written during this one's sync. */
+  *endFile(maxVersion: number): Generator<void, void> {
     if (this.#writer === undefined) return;
-    const info = this.#writer.finish({ maxVersion });
+    const { file } = this.#writer;
+    const info = this.#writer.end({ maxVersion });
     this.#writer = undefined;
-    this.entries.push({ partition: this.#partition, seq: this.#seq, info });
+    this.#syncing.push({ file, entry: { partition: this.#partition, seq: this.#seq, info } });
+    yield* this.#commitAllBut(file.beginSync() ? MAX_SYNCING_FILES : 0);
+  }
+
+  *#commitAllBut(count: number): Generator<void, void> {
+    while (this.#syncing.length > count) {
+      const { file, entry } = this.#syncing[0]!;
+      yield* file.awaitSync();
+      file.commit();
+      this.#syncing.shift();
+      this.entries.push(entry);
+    }
   }
 
   /**
@@ -121,6 +145,7 @@ export class SegmentOutput {
   abandon(): void {
     ignoreIoErrors(() => this.#writer?.abort());
     this.#writer = undefined;
+    for (const { file } of this.#syncing.splice(0)) ignoreIoErrors(() => file.abort());
     for (const { partition, seq } of this.entries) {
       ignoreIoErrors(() => this.#options.fs.unlink(this.#path(partition, seq)));
     }

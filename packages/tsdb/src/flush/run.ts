@@ -41,9 +41,10 @@ export function* runFlush(input: FlushInput, output: SegmentOutput): Generator<v
   for (const step of input.steps) {
     output.begin(step.partition, step.seq, input.memtable.pool.hasStrings);
     yield* new PartitionFlush(input, step, output).run();
-    output.finish(input.upTo);
+    yield* output.endFile(input.upTo);
     yield;
   }
+  yield* output.finish(input.upTo);
 }
 
 class PartitionFlush {

@@ -8,6 +8,7 @@ import { SegmentOutput } from '../flush/output.ts';
 import { runCompaction } from '../compact/run.ts';
 import type { FileSet } from '../manifest/file-set.ts';
 import { EMPTY_MANIFEST, type Hole, type Manifest } from '../manifest/manifest.ts';
+import { openIndex } from '../prefetch/index-prefetch.ts';
 import type { JobContext } from '../store/jobs.ts';
 import { subtractRanges } from '../time-ranges.ts';
 import { commonHoles, overlaps, rangesOf, regionOf } from './holes.ts';
@@ -39,7 +40,8 @@ export function* writePatch(
   const output = new SegmentOutput({ fs, dir, comp: 2, formats, sizes });
   let isWritten = false;
   try {
-    output.reserve(diskAccountOf(fs, dir), expectedBytes(files, wanted));
+    const bytes = yield* expectedBytes(files, wanted);
+    output.reserve(diskAccountOf(fs, dir), bytes);
     for (const partition of new Set(wanted.map((hole) => hole.partition))) {
       const regions = wanted.filter((hole) => hole.partition === partition);
       const inputs = files.allFiles.filter(
@@ -79,13 +81,14 @@ export function* writePatch(
 }
 
 /** Errs on the high side, because it counts all rows of the index pages that touch a hole. */
-function expectedBytes(files: FileSet, holes: readonly Hole[]): number {
+function* expectedBytes(files: FileSet, holes: readonly Hole[]): Generator<void, number> {
   let bytes = 0;
   for (const file of files.allFiles) {
     const own = holes.filter((hole) => overlaps(hole, regionOf(file.entry)));
     if (own.length === 0) continue;
     const { info } = file.entry;
-    for (const { tidFirst, tidLast, tsFirst: from, tsLast: to, rows } of file.reader().pages)
+    const { pages } = yield* openIndex(file);
+    for (const { tidFirst, tidLast, tsFirst: from, tsLast: to, rows } of pages)
       if (own.some((hole) => overlaps(hole, { tidFirst, tidLast, from, to })))
         bytes += (info.sizeBytes * rows) / info.rows;
   }

@@ -3,7 +3,8 @@
  * records their ranges of tables and times in the manifest as holes, for another replica to fill.
  */
 import { CorruptionError } from '@tdnode/common';
-import type { IndexedFile, SegmentFile } from '../manifest/segment-file.ts';
+import type { InputFile } from '../compact/input-prefetch.ts';
+import type { SegmentFile } from '../manifest/segment-file.ts';
 import type { Job } from '../store/background.ts';
 import { compactionJob, type JobContext } from '../store/jobs.ts';
 import { subtractRanges } from '../time-ranges.ts';
@@ -33,8 +34,11 @@ export function salvageJob(
 ): Job {
   let verdict: Verdict | undefined;
   const dropped = new Set(context.files.manifest.droppedTids);
-  const intact: IndexedFile = {
+  const intact: InputFile = {
     entry: file.entry,
+    path: file.path,
+    read: (into, position) => file.read(into, position),
+    size: () => file.size(),
     mayHold: (tid, from, to) => file.mayHold(tid, from, to),
     reader: () => verdict!.index!,
   };

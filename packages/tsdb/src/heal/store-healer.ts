@@ -16,7 +16,7 @@
 import { CorruptionError, type FileSystem, type Logger } from '@tdnode/common';
 import type { FileSet } from '../manifest/file-set.ts';
 import { decodeManifest } from '../manifest/format.ts';
-import { readManifest } from '../manifest/manifest-file.ts';
+import { MANIFEST, readManifest } from '../manifest/manifest-file.ts';
 import {
   EMPTY_MANIFEST,
   segmentName,
@@ -25,11 +25,12 @@ import {
   type TimeRange,
 } from '../manifest/manifest.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
+import { withLoadedFiles } from '../prefetch/whole-files.ts';
 import type { Job } from '../store/background.ts';
 import type { JobContext } from '../store/jobs.ts';
 import { contains, overlaps, touches, type Region } from './holes.ts';
 import { writePatch } from './patch.ts';
-import { verifySegment } from './verify.ts';
+import { verifySegment, type Verdict } from './verify.ts';
 
 /** Suffix under which a salvaged segment is kept until no hole is left. */
 const CORRUPT_SUFFIX = '.corrupt';
@@ -261,21 +262,30 @@ export class StoreHealer {
    * that each step has read.
    */
   *scrub(): Generator<number, void> {
-    const { context } = this.#host;
-    this.#verifyManifest();
+    const { fs, dir, context } = this.#host;
+    const paths = (): string[] => [`${dir}/${MANIFEST}`];
+    for (const _ of withLoadedFiles(fs, paths, () => this.#verifyManifest())) yield 0;
     for (const { seq } of context.files.manifest.segments) {
       const file = context.files.allFiles.find(({ entry }) => entry.seq === seq);
-      if (file === undefined) continue;
-      const steps = verifySegment(file);
+      if (file !== undefined) yield* this.#scrubFile(file);
+    }
+  }
+
+  *#scrubFile(file: SegmentFile): Generator<number, void> {
+    const { context } = this.#host;
+    const steps: Generator<number, Verdict | undefined> = verifySegment(file);
+    try {
       // The file is not retained, so that a slow scrub keeps no superseded segment on the disk.
       while (context.files.allFiles.includes(file)) {
         const step = steps.next();
         if (step.done === true) {
-          if (step.value.error !== undefined) this.reportCorruption(step.value.error);
-          break;
+          if (step.value?.error !== undefined) this.reportCorruption(step.value.error);
+          return;
         }
         yield step.value;
       }
+    } finally {
+      steps.return(undefined);
     }
   }
 

@@ -1,6 +1,7 @@
 /** Reads a segment from the disk and checks all its checksums, in small steps. */
-import { CorruptionError } from '@tdnode/common';
+import { CorruptionError, isDiskWaitDue } from '@tdnode/common';
 import type { SegmentFile } from '../manifest/segment-file.ts';
+import { SegmentPrefetch } from '../prefetch/segment-prefetch.ts';
 import { SegmentReader, type PagedIndex } from '../segment/segment-reader.ts';
 import { findCorruptParts, withoutBadPages } from '../segment/verify.ts';
 import { regionOf, regionsOf, type Region } from './holes.ts';
@@ -24,6 +25,16 @@ export interface Verdict {
 
 /** Yields the number of bytes that each step has read. It uses its own reader, so nothing is taken from memory. */
 export function* verifySegment(file: SegmentFile): Generator<number, Verdict> {
+  const prefetch = new SegmentPrefetch(file);
+  try {
+    for (const _ of prefetch.loadRoot()) yield 0;
+    return yield* verifyParts(file, prefetch);
+  } finally {
+    prefetch.close();
+  }
+}
+
+function* verifyParts(file: SegmentFile, prefetch: SegmentPrefetch): Generator<number, Verdict> {
   let reader: SegmentReader;
   try {
     reader = SegmentReader.over(file);
@@ -31,12 +42,13 @@ export function* verifySegment(file: SegmentFile): Generator<number, Verdict> {
     if (!(error instanceof CorruptionError)) throw error;
     return { error, index: undefined, lost: [regionOf(file.entry)], badBlocks: [] };
   }
-  const steps = findCorruptParts(reader, (error) => error instanceof CorruptionError);
+  prefetch.begin(reader.pages);
+  const steps = findCorruptParts(reader, (error) => error instanceof CorruptionError, prefetch);
   let bytes = 0;
   let step = steps.next();
   for (; step.done !== true; step = steps.next()) {
     bytes += step.value;
-    if (bytes < STEP_BYTES) continue;
+    if (bytes < STEP_BYTES && !isDiskWaitDue()) continue;
     yield bytes;
     bytes = 0;
   }
@@ -52,8 +64,12 @@ export function* verifySegment(file: SegmentFile): Generator<number, Verdict> {
 
 /** `verifySegment` as steps of a background job, which does not count bytes. */
 export function* verdictOf(file: SegmentFile): Generator<void, Verdict> {
-  const steps = verifySegment(file);
-  let step = steps.next();
-  for (; step.done !== true; step = steps.next()) yield;
-  return step.value;
+  const steps: Generator<number, Verdict | undefined> = verifySegment(file);
+  try {
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) yield;
+    return step.value!;
+  } finally {
+    steps.return(undefined);
+  }
 }

@@ -1,5 +1,7 @@
 /** Pins segment files so that a store can be copied while it keeps running. */
 import { crc32 } from 'node:zlib';
+import { SequentialPrefetch } from '@tdnode/common';
+import { backgroundPrefetcher } from '../prefetch/background-steps.ts';
 import { encodeManifest } from './format.ts';
 import type { FileSet } from './file-set.ts';
 import { segmentName } from './manifest.ts';
@@ -57,15 +59,24 @@ function checksum(file: SegmentFile): number {
   }
 }
 
-/** Computes the CRC-32 of a whole file, yielding after each chunk. */
+/** Computes the CRC-32 of a whole file, yielding after each chunk and to wait for the disk. */
 export function* runChecksum(file: SegmentFile): Generator<void, number> {
   const buffer = new Uint8Array(READ_BYTES);
+  const prefetcher = backgroundPrefetcher();
+  const whole = { path: file.path, position: 0, length: file.entry.info.sizeBytes };
+  const prefetch = prefetcher && new SequentialPrefetch(prefetcher, whole);
   let crc = 0;
-  for (let at = 0; ;) {
-    const count = file.read(buffer, at);
-    if (count === 0) return crc;
-    crc = crc32(buffer.subarray(0, count), crc);
-    at += count;
-    yield;
+  try {
+    for (let at = 0; ;) {
+      if (prefetch?.reach(at + READ_BYTES) === false) yield;
+      const count = file.read(buffer, at);
+      if (count === 0) return crc;
+      crc = crc32(buffer.subarray(0, count), crc);
+      at += count;
+      prefetch?.pass(at);
+      yield;
+    }
+  } finally {
+    prefetch?.close();
   }
 }

@@ -4,6 +4,7 @@ import type { Hole, TimeRange } from '../manifest/manifest.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import type { MemTable } from '../memtable/memtable.ts';
 import type { PartitionSpan } from '../partition.ts';
+import { IndexPrefetch } from '../prefetch/index-prefetch.ts';
 import { TableRuns } from '../segment/table-runs.ts';
 
 /** A file, a hole, or the rows of one partition in a memtable. Its rows lie in `[from, to]`. */
@@ -17,6 +18,15 @@ export interface StoredPart extends TimeRange {
   readonly version: number;
   /** A lower bound of a table's times, or Infinity if it has no row here. Deleted rows may count. */
   oldestOf(tid: number): number;
+  /** Only for a file. The caller closes the result. */
+  prefetch?(): PartPrefetch;
+}
+
+/** Keeps `oldestOf` from blocking in background work that goes through the tables by ascending tid. */
+export interface PartPrefetch {
+  /** Yields to wait for the disk. */
+  load(tid: number): Generator<undefined, void>;
+  close(): void;
 }
 
 /** The part stays usable after the file has left the store. */
@@ -35,7 +45,23 @@ export function partOfFile(file: SegmentFile): StoredPart {
       throw error;
     }
   };
-  return { identity: file, partition, tidFirst, tidLast, version, ...range, oldestOf };
+  const prefetch = (): PartPrefetch => prefetchOf(file);
+  return { identity: file, partition, tidFirst, tidLast, version, ...range, oldestOf, prefetch };
+}
+
+function prefetchOf(file: SegmentFile): PartPrefetch {
+  const index = new IndexPrefetch(file);
+  return {
+    *load(tid) {
+      try {
+        yield* index.loadFirstRun(tid);
+      } catch (error) {
+        // `oldestOf` meets the same error, and allows for it.
+        if (!(error instanceof CorruptionError) && !isSystemError(error)) throw error;
+      }
+    },
+    close: () => index.close(),
+  };
 }
 
 /** The rows of a hole count, because another replica may have them. */

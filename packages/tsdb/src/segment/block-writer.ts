@@ -110,8 +110,8 @@ export class BlockWriter {
     this.page = new PageBuilder();
   }
 
-  /** Writes the rest of the index and the footer, and syncs and closes the file. */
-  finish(maxVersion: number): SegmentInfo {
+  /** Writes the rest of the index and the footer. The file is not synced yet. */
+  end(maxVersion: number): SegmentInfo {
     assert(this.page.blocks > 0, 'a segment has at least one block');
     const format = this.#format;
     const { out } = this.#file;
@@ -132,12 +132,7 @@ export class BlockWriter {
       extent: format >= 2 ? pages.length : pages[0]!.recordBytes,
     });
     appendBytes(out, footer);
-    return { ...info, crc: this.#file.finish() };
-  }
-
-  /** Closes and removes the file. */
-  abort(): void {
-    this.#file.abort();
+    return { ...info, crc: this.#file.end() };
   }
 
   /**

@@ -2,12 +2,14 @@
 import { crc32 } from 'node:zlib';
 import type { FileHandle } from '@tdnode/common';
 import { AlignedBytes } from '../codec/aligned-bytes.ts';
+import { backgroundPrefetcher } from '../prefetch/background-steps.ts';
+import { FileSyncer } from './file-syncer.ts';
 
 /** Bytes gathered before a write. */
 const WRITE_BYTES = 1 << 20;
 /** The first size of the buffer: most files are much smaller than a write. */
 const FIRST_BYTES = 1 << 15;
-/** Bytes synced at a time: one sync of a whole file would block this thread for long. */
+/** Bytes synced at a time: one sync of a whole file would occupy the disk for long. */
 const SYNC_BYTES = 16 << 20;
 
 type AppendedFile = Pick<FileHandle, 'write' | 'sync' | 'syncLater' | 'close'>;
@@ -27,19 +29,16 @@ function takeBuffer(): AlignedBytes {
   return buffer;
 }
 
-/** Append to `out`, call `writeIfFull` now and then, and end with `finish` or `abort`. */
+/** Append to `out`, call `writeIfFull` now and then, and end with `end` and `commit`, or with `abort`. */
 export class FileAppender {
   readonly out = takeBuffer();
   readonly #fs: AppendTarget;
   readonly #path: string;
   readonly #file: AppendedFile;
+  readonly #syncer: FileSyncer;
   readonly #beforeWrite: ((bytes: number) => void) | undefined;
   #written = 0;
   #crc = 0;
-  /** The bytes that a finished or started sync covers. */
-  #synced = 0;
-  #isSyncing = false;
-  #syncFailure: Error | undefined;
   #isOpen = true;
 
   /** Creates or empties the file. */
@@ -48,6 +47,7 @@ export class FileAppender {
     this.#fs = fs;
     this.#path = path;
     this.#file = fs.open(path, 'create');
+    this.#syncer = new FileSyncer(path, this.#file);
   }
 
   /** The position in the file of a byte of `out`. */
@@ -62,25 +62,41 @@ export class FileAppender {
   writeIfFull(): void {
     if (this.out.size < WRITE_BYTES) return;
     this.#write();
-    if (this.#written - this.#synced >= SYNC_BYTES) this.#syncPiece();
+    if (this.#written - this.#syncer.requestedSize >= SYNC_BYTES)
+      this.#syncer.syncPiece(this.#written, backgroundPrefetcher());
   }
 
-  /** Writes the rest, syncs and closes the file. Returns its CRC-32. */
-  finish(): number {
+  /** Writes the rest, and gives up `out`. Returns the file's CRC-32. */
+  end(): number {
     this.#write();
-    this.#file.sync();
-    if (this.#syncFailure !== undefined) throw this.#syncFailure;
-    this.#isOpen = false;
-    this.#file.close();
     spare = new WeakRef(this.out);
     return this.#crc;
   }
 
-  /** Closes and removes the file. Does nothing after `finish` or an earlier `abort`. */
+  /** Starts the final sync on another thread. Returns false if the running work cannot wait for that. */
+  beginSync(): boolean {
+    const prefetcher = backgroundPrefetcher();
+    if (prefetcher === undefined || !this.#syncer.canSyncLater) return false;
+    this.#syncer.request(this.#written, prefetcher);
+    return true;
+  }
+
+  /** Parks the running work until the sync of `beginSync` has ended. */
+  *awaitSync(): Generator<void, void> {
+    const prefetcher = backgroundPrefetcher();
+    if (prefetcher !== undefined && this.#syncer.park(prefetcher)) yield;
+  }
+
+  /** Syncs the file unless `beginSync` has done so, and closes it. Throws if any sync has failed. */
+  commit(): void {
+    this.#syncer.complete(this.#written);
+    this.#close();
+  }
+
+  /** Closes and removes the file. Does nothing after `commit` or an earlier `abort`. */
   abort(): void {
     if (!this.#isOpen) return;
-    this.#isOpen = false;
-    this.#file.close();
+    this.#close();
     this.#fs.unlink(this.#path);
   }
 
@@ -93,19 +109,9 @@ export class FileAppender {
     this.out.size = 0;
   }
 
-  /**
-   * Syncs off this thread if possible. If the previous sync is still running, it blocks instead.
-   */
-  #syncPiece(): void {
-    this.#synced = this.#written;
-    if (this.#isSyncing || this.#file.syncLater === undefined) {
-      this.#file.sync();
-      return;
-    }
-    this.#isSyncing = true;
-    this.#file.syncLater((error) => {
-      this.#isSyncing = false;
-      this.#syncFailure ??= error;
-    });
+  #close(): void {
+    this.#isOpen = false;
+    this.#syncer.close();
+    this.#file.close();
   }
 }

@@ -82,6 +82,7 @@ export interface AdjacentTables {
 
 /** A segment file under construction: add rows, then `finish` or `abort`. */
 export class SegmentWriter {
+  readonly file: FileAppender;
   readonly #writer: BlockWriter;
   readonly #format: SegmentFormat;
   readonly #shortRows: number;
@@ -104,7 +105,8 @@ export class SegmentWriter {
   /** Creates or empties the file. */
   constructor(fs: AppendTarget, path: string, options: SegmentWriterOptions) {
     const { comp, format = 2, blockRows = MAX_BATCH_ROWS, shortRows = blockRows / 8 } = options;
-    this.#writer = new BlockWriter(new FileAppender(fs, path, options.beforeWrite), format, comp);
+    this.file = new FileAppender(fs, path, options.beforeWrite);
+    this.#writer = new BlockWriter(this.file, format, comp);
     this.#format = format;
     this.#shortRows = shortRows;
     this.#sharedRows = Math.min(SHARED_ROWS, blockRows);
@@ -189,13 +191,20 @@ export class SegmentWriter {
 
   /** Writes the index and the footer, and syncs and closes the file. At least one row must have been added. */
   finish(meta: { readonly maxVersion: number }): SegmentInfo {
+    const info = this.end(meta);
+    this.file.commit();
+    return info;
+  }
+
+  /** Like `finish`, but leaves it to the caller to commit `file`. */
+  end(meta: { readonly maxVersion: number }): SegmentInfo {
     for (const block of this.#unfinished) this.#writeShared(block);
-    return this.#writer.finish(meta.maxVersion);
+    return this.#writer.end(meta.maxVersion);
   }
 
   /** Closes and removes the file. Does nothing after `finish` or an earlier `abort`. */
   abort(): void {
-    this.#writer.abort();
+    this.file.abort();
   }
 
   #beginOwnBlock(tid: number, rows: number, tsFirst: number, tsLast: number): number {

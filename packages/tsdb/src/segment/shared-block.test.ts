@@ -222,7 +222,7 @@ test("a file's bytes do not depend on the file whose buffer it reuses", () => {
     const other = new FileAppender(new MemoryFileSystem(), PATH);
     other.out.reserve(1 << 20);
     other.out.bytes.fill(byte);
-    other.finish();
+    other.end();
     return bytesOf();
   };
   expect(Buffer.compare(afterFileOf(0xff), afterFileOf(0))).toBe(0);

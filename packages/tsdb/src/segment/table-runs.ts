@@ -138,6 +138,11 @@ export function* allRuns(index: PagedIndex): Generator<StoredRun, void> {
   }
 }
 
+/** The runs of one page, in the same order. */
+export function* runsOfPage(page: IndexPage): Generator<StoredRun, void> {
+  for (let run = 0; run < page.entry.runs; run++) yield runAt(page, run);
+}
+
 /** Decodes these columns of a block, for its runs to be written to another file. */
 export function rowSourceOf(block: StoredBlock, columns: readonly ColumnKind[]): RowSource {
   block.expectColumns(columns.length);

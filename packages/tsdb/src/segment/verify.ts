@@ -24,16 +24,26 @@ export interface CorruptPart {
   readonly parts: readonly LostRows[];
 }
 
+/** Loads the parts of a file before they are read. The iterables yield to wait for the disk. */
+export interface PartLoader {
+  loadPage(number: number): Iterable<undefined>;
+  loadBlock(block: StoredBlock): Iterable<undefined>;
+  /** Called before the first block of each page. */
+  passTo(block: StoredBlock): void;
+}
+
 /**
  * Returns the corrupt pages and blocks, and yields the size of every page and block that it reads.
- * Errors for which `isDamage` is false are thrown.
+ * It yields 0 where `loader` waits. Errors for which `isDamage` is false are thrown.
  */
 export function* findCorruptParts(
   index: PagedIndex,
   isDamage: (error: unknown) => boolean,
+  loader?: PartLoader,
 ): Generator<number, CorruptPart[]> {
   const bad: CorruptPart[] = [];
   for (const [number, entry] of index.pages.entries()) {
+    for (const _ of loader?.loadPage(number) ?? []) yield 0;
     let page: IndexPage | undefined;
     try {
       page = index.page(number);
@@ -46,6 +56,8 @@ export function* findCorruptParts(
     if (page === undefined) continue;
     for (let i = 0; i < entry.blocks; i++) {
       const block = page.block(i);
+      if (i === 0) loader?.passTo(block);
+      for (const _ of loader?.loadBlock(block) ?? []) yield 0;
       try {
         block.verify();
       } catch (error) {

@@ -13,6 +13,7 @@ import {
   type ManifestEdit,
   type SegmentEntry,
 } from '../manifest/manifest.ts';
+import type { BackgroundSteps, InBackground } from '../prefetch/background-steps.ts';
 
 /** The delay before a failed job is retried. */
 const RETRY_MS = 1000;
@@ -42,6 +43,7 @@ export interface Job {
 export interface BackgroundHost {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly inBackground: InBackground;
   output(): OutputOptions;
   manifest(): Manifest;
   /**
@@ -64,10 +66,13 @@ interface Failure {
   retryAt: number;
 }
 
+/** What happens when a job needs the disk: it is parked, or the thread waits. */
+type Waiting = 'parks' | 'blocks';
+
 interface RunningJob {
   readonly job: Job;
   readonly output: SegmentOutput;
-  readonly steps: Generator<void, void>;
+  readonly steps: BackgroundSteps<void, void>;
   /** Whether all its steps are done. */
   isWritten: boolean;
 }
@@ -79,6 +84,9 @@ interface RunningJob {
  * A job is a generator that writes segment files, after which the manifest is replaced. A failed
  * job is abandoned: its files are removed, the store is unchanged, and it is retried later. No
  * other work runs while a renamed manifest waits for its folder to be synced.
+ *
+ * A job that waits for a load or a sync is parked. A flush goes ahead of a parked low-priority job,
+ * and holds it up while it is parked itself.
  */
 export class Background {
   readonly #host: BackgroundHost;
@@ -122,6 +130,11 @@ export class Background {
     return this.#lowPriority !== undefined;
   }
 
+  /** Whether the job whose turn it is waits for the disk. */
+  get isParked(): boolean {
+    return (this.#highPriority ?? this.#lowPriority)?.steps.isParked === true;
+  }
+
   /**
    * Runs at least one step, and continues until the deadline. Without `mayCompact`, no low-priority
    * job starts, but a running one continues. The retry delay after an error holds back the
@@ -134,7 +147,7 @@ export class Background {
     const mayStart = mayCompact && now >= this.#failures.low.retryAt;
     do {
       try {
-        if (!this.step(!mayStart && !this.isRewriting)) return 'idle';
+        if (!this.#step(!mayStart && !this.isRewriting, 'parks')) return 'idle';
       } catch (error) {
         this.#recordError(error);
         return 'idle';
@@ -143,11 +156,16 @@ export class Background {
     return 'more';
   }
 
+  /** Runs retention and the flush synchronously, as far as they may go. Throws on I/O errors. */
+  finishFlush(): void {
+    while (this.#step(true, 'blocks'));
+  }
+
   /**
-   * Runs one step. Returns false if there is nothing to do, or a written flush may not be installed
-   * yet. On an I/O error, abandons the job and throws.
+   * Runs one step. Returns false if there is nothing to do, the job is parked, or a written flush
+   * may not be installed yet. On an I/O error, abandons the job and throws.
    */
-  step(onlyFlush: boolean): boolean {
+  #step(onlyFlush: boolean, waiting: Waiting): boolean {
     if (this.#isStopped) return false;
     this.#priority = 'high';
     if (this.#installer.isPending) {
@@ -157,14 +175,15 @@ export class Background {
     this.#highPriority ??= this.#startHighPriority();
     if (this.#highPriority !== undefined) {
       if (this.#highPriority.isWritten && !this.#host.mayInstallFlush()) return false;
-      if (this.#advance(this.#highPriority)) this.#highPriority = undefined;
+      if (waiting === 'parks' && this.isParked) return false;
+      if (this.#advance(this.#highPriority, waiting)) this.#highPriority = undefined;
       return true;
     }
     if (onlyFlush) return false;
     this.#priority = 'low';
     this.#lowPriority ??= this.#start(this.#host.nextJob(false));
-    if (this.#lowPriority === undefined) return false;
-    if (this.#advance(this.#lowPriority)) this.#lowPriority = undefined;
+    if (this.#lowPriority === undefined || this.isParked) return false;
+    if (this.#advance(this.#lowPriority, waiting)) this.#lowPriority = undefined;
     return true;
   }
 
@@ -184,7 +203,7 @@ export class Background {
   runNow(job: Job): void {
     if (this.#installer.isPending) this.#finishInstall();
     const running = this.#start(job)!;
-    while (!this.#advance(running));
+    while (!this.#advance(running, 'blocks'));
   }
 
   /**
@@ -204,13 +223,16 @@ export class Background {
   #start(job: Job | undefined): RunningJob | undefined {
     if (job === undefined) return undefined;
     const output = new SegmentOutput(this.#host.output());
-    return { job, output, steps: job.run(output), isWritten: false };
+    return { job, output, steps: this.#host.inBackground(job.run(output)), isWritten: false };
   }
 
   /** Runs one step of a job. Returns true when the job has ended. */
-  #advance(running: RunningJob): boolean {
+  #advance(running: RunningJob, waiting: Waiting): boolean {
     try {
-      if (!running.isWritten && running.steps.next().done !== true) return false;
+      if (!running.isWritten) {
+        const step = waiting === 'parks' ? running.steps.next() : running.steps.nextBlocking();
+        if (step.done !== true) return false;
+      }
       running.isWritten = true;
     } catch (error) {
       this.#abandon(running);
@@ -239,7 +261,7 @@ export class Background {
 
   #abandon(running: RunningJob): void {
     this.#forget(running);
-    running.steps.return();
+    running.steps.close();
     running.output.abandon();
   }
 

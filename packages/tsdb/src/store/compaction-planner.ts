@@ -4,6 +4,14 @@ import { hasShortBlocks, hasShortRuns, planCompactions, planRewrites } from '../
 import type { StoreHealer } from '../heal/store-healer.ts';
 import type { FileSet } from '../manifest/file-set.ts';
 import type { SegmentEntry } from '../manifest/manifest.ts';
+import type { SegmentFile } from '../manifest/segment-file.ts';
+import {
+  backgroundPrefetcher,
+  type BackgroundSteps,
+  type InBackground,
+} from '../prefetch/background-steps.ts';
+import { HeldRanges } from '../prefetch/held-ranges.ts';
+import { footerLoads } from '../prefetch/index-loads.ts';
 import { readFooter } from '../segment/footer.ts';
 import type { SpaceMeter } from '../usage/space-meter.ts';
 import type { Job } from './background.ts';
@@ -32,6 +40,7 @@ export interface CompactionHost {
   readonly healer: StoreHealer;
   readonly meter: SpaceMeter;
   readonly room: RewriteRoom;
+  readonly inBackground: InBackground;
   /**
    * Whether an unflushed drop may still be rolled back. If so, no compaction starts, because it
    * would omit the table's rows.
@@ -85,6 +94,8 @@ export class CompactionPlanner {
   readonly #formatChecked = new Set<number>();
   readonly #oldFormat = new Set<number>();
   #knowsFormats = false;
+  /** Set while some footers are being loaded. */
+  #formatCheck: BackgroundSteps<undefined, void> | undefined;
 
   constructor(host: CompactionHost) {
     this.#host = host;
@@ -136,9 +147,14 @@ export class CompactionPlanner {
     return this.#hasRoom && this.#current.plans.some(({ files }) => files.length >= BEHIND_FILES);
   }
 
+  /** Called when the store closes. */
+  stop(): void {
+    this.#formatCheck?.close();
+  }
+
   next(): NextRewrite {
     const { clock, context, meter, hasUndoableDrop } = this.#host;
-    if (!this.#knowsFormats && context.formats.withoutStrings >= 2) this.#findOldFormatFiles();
+    if (!this.#knowsFormats && context.formats.withoutStrings >= 2) this.#checkFormats();
     // Plans and their sizes depend on the measurements.
     if (meter.isBusy) return { kind: 'undecided' };
     const { stalled, hasGarbage } = this.#current;
@@ -257,17 +273,37 @@ export class CompactionPlanner {
     return this.#compactable().filter(({ partition }) => !withHoles.has(partition));
   }
 
+  #checkFormats(): void {
+    if (this.#formatCheck?.isParked === true) return;
+    const check = this.#formatCheck ?? this.#host.inBackground(this.#findOldFormatFiles());
+    // A check that throws has ended too.
+    this.#formatCheck = undefined;
+    if (check.next().done !== true) this.#formatCheck = check;
+  }
+
   /**
    * Finds the files of format 1 that format 2 would make smaller by putting several tables in a
    * block. Reads a few footers at each call.
    */
-  #findOldFormatFiles(): void {
+  *#findOldFormatFiles(): Generator<undefined, void> {
     const { files, sizes } = this.#host.context;
     const unknown = files.files.filter(
       ({ entry }) => !this.#formatChecked.has(entry.seq) && hasShortBlocks(entry, sizes),
     );
-    this.#knowsFormats = unknown.length <= FOOTERS_AT_ONCE;
-    for (const file of unknown.slice(0, FOOTERS_AT_ONCE)) {
+    const next = unknown.slice(0, FOOTERS_AT_ONCE);
+    const footers = new HeldRanges(backgroundPrefetcher());
+    try {
+      yield* footers.load(next.flatMap(footerLoads));
+      this.#knowsFormats = unknown.length <= FOOTERS_AT_ONCE;
+      // Files may have been replaced during the wait.
+      this.#readFormats(next.filter((file) => !file.isReleased));
+    } finally {
+      footers.close();
+    }
+  }
+
+  #readFormats(files: readonly SegmentFile[]): void {
+    for (const file of files) {
       this.#formatChecked.add(file.entry.seq);
       try {
         if (readFooter(file).format !== 1) continue;

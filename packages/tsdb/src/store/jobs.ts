@@ -2,6 +2,7 @@
 import type { Column, CorruptionError } from '@tdnode/common';
 import { planFlush } from '../flush/plan.ts';
 import { runFlush } from '../flush/run.ts';
+import type { InputFile } from '../compact/input-prefetch.ts';
 import { runCompaction, type CompactionInput } from '../compact/run.ts';
 import type { DuplicatePolicy } from '../cursor/duplicates.ts';
 import { BlockScratch, type ScratchPool } from '../cursor/scratch.ts';
@@ -10,10 +11,11 @@ import type { Hole, SegmentEntry, TimeRange, Tombstone } from '../manifest/manif
 import type { RetentionClockState } from '../retention/retention-clock.ts';
 import { verdictOf } from '../heal/verify.ts';
 import { runChecksum } from '../manifest/pinned-segments.ts';
-import type { IndexedFile, SegmentFile } from '../manifest/segment-file.ts';
+import type { SegmentFile } from '../manifest/segment-file.ts';
 import { neededTombstones } from '../manifest/tombstones.ts';
 import type { MemTable } from '../memtable/memtable.ts';
 import type { PartitionSpan } from '../partition.ts';
+import { firstPageOf } from '../segment/segment-reader.ts';
 import type { SegmentFormats } from '../segment/segment-types.ts';
 import type { BlockSizes } from '../segment/segment-writer.ts';
 import type { Job } from './background.ts';
@@ -30,6 +32,8 @@ export interface FrozenMemtable {
 export interface JobContext {
   readonly span: PartitionSpan;
   readonly dropped: DroppedTables;
+  /** Whether jobs load what they read beforehand, so that the thread does not wait for the disk. */
+  readonly loadsAhead: boolean;
   /** The retention clock's state, to be saved in the manifest. */
   readonly time: RetentionClockState | undefined;
   readonly scratches: ScratchPool;
@@ -102,7 +106,7 @@ export function survivingColumns(context: JobContext, tid: number): readonly Col
 /** Merges adjacent files of one partition. */
 export function compactionJob(
   context: JobContext,
-  sources: readonly IndexedFile[],
+  sources: readonly InputFile[],
   onCorruption: (error: CorruptionError) => void,
   { columnsOf, narrow }: RewriteRules = {
     columnsOf: (tid) => survivingColumns(context, tid),
@@ -221,7 +225,16 @@ function droppedLeft(
       others.some((file) => {
         if (!file.mayHold(tid, -Infinity, Infinity)) return false;
         if (tids.length > MAX_INDEX_LOOKUPS || !file.isIndexed) return true;
+        // An edit cannot wait for a load. The table stays listed, and a later job looks again.
+        if (context.loadsAhead && !hasPageInMemory(file, tid)) return true;
         return mayHaveRun(file, tid, ALL_TIMES);
       }),
   );
+}
+
+/** Whether finding a table's first run in an indexed file needs no read. */
+function hasPageInMemory(file: SegmentFile, tid: number): boolean {
+  const reader = file.reader();
+  const page = firstPageOf(reader, tid);
+  return (reader.pages[page]?.tidFirst ?? Infinity) > tid || reader.isCached(page);
 }

@@ -6,9 +6,10 @@ import type { FileEnvironment } from '../manifest/file-set.ts';
 import type { SegmentEntry, TimeRange, Tombstone } from '../manifest/manifest.ts';
 import { SegmentFile } from '../manifest/segment-file.ts';
 import { FlushedTombstones } from '../manifest/tombstones.ts';
+import { loadedPages } from '../prefetch/loaded-pages.ts';
 import type { ColumnKind } from '../segment/layouts.ts';
 import { blockRowsFor } from '../segment/segment-writer.ts';
-import { allRuns, type StoredRun } from '../segment/table-runs.ts';
+import { runsOfPage, type StoredRun } from '../segment/table-runs.ts';
 import { clipRanges, unite } from '../time-ranges.ts';
 import type { JobContext } from './jobs.ts';
 
@@ -70,7 +71,12 @@ export class LinkedSegment {
     const bytes = { all: 0, whole: 0, partial: 0 };
     let table = { tid: 0, ranges: NO_RANGES };
     let runs = 0;
-    for (const { tid, block, rows, tsFirst, tsLast } of allRuns(this.#file.reader())) {
+    for (const run of this.#loadedRuns()) {
+      if (run === undefined) {
+        yield;
+        continue;
+      }
+      const { tid, block, rows, tsFirst, tsLast } = run;
       if (tid !== table.tid) table = { tid, ranges: this.#rangesOf(tid) };
       const runBytes = (block.size * rows) / block.rows;
       bytes.all += runBytes;
@@ -114,6 +120,14 @@ export class LinkedSegment {
 
   close(): void {
     this.#file.release();
+  }
+
+  /** All runs, and undefined where the work waits for the disk. */
+  *#loadedRuns(): Generator<StoredRun | undefined, void> {
+    for (const page of loadedPages(this.#file)) {
+      if (page === undefined) yield;
+      else yield* runsOfPage(page);
+    }
   }
 
   #rangesOf(tid: number): readonly TimeRange[] {

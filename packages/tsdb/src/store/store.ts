@@ -46,6 +46,7 @@ import {
 import { removedFiles } from '../retention/removed-files.ts';
 import { MemTable } from '../memtable/memtable.ts';
 import { PartitionSpan } from '../partition.ts';
+import { BackgroundSteps, type InBackground } from '../prefetch/background-steps.ts';
 import { PageCache } from '../segment/page-cache.ts';
 import { hasSorted } from '../segment/segment-format.ts';
 import type { SegmentFormat, SegmentFormats } from '../segment/segment-types.ts';
@@ -135,6 +136,11 @@ export class Store {
   flushPermittedVersion = Infinity;
   /** The state of the vgroup's retention clock. Every flush saves it in the manifest. */
   time: RetentionClockState | undefined;
+  /** Called when work that was parked for the disk may go on, so that `runSlice` is due. */
+  onWake = (): void => {};
+  /** Lets work on the store's files wait for the disk without blocking. It calls `onWake` too. */
+  readonly inBackground: InBackground = (steps) =>
+    new BackgroundSteps(steps, this.#options.fs.loads, () => this.onWake());
   /** See `flushRequiredVersion`. */
   #flushRequiredVersion = 0;
   /** The version of the last drop. */
@@ -197,6 +203,7 @@ export class Store {
       {
         clock: options.clock,
         logger: options.logger,
+        inBackground: this.inBackground,
         output: () => this.#output,
         manifest: () => this.#files.manifest,
         nextJob: (onlyFlush) => this.#planner.next(onlyFlush),
@@ -264,6 +271,7 @@ export class Store {
     return new Extract({
       files,
       release: () => this.#releaseFiles(files),
+      loads: this.#options.fs.loads,
       isWanted: (tid) => isWanted(tid) && this.#options.columnsOf(tid) !== undefined,
       columnsOf: this.#options.columnsOf,
       maxFileBytes: this.#room.maxFileBytes,
@@ -441,6 +449,11 @@ export class Store {
     return this.#background.isRewriting;
   }
 
+  /** Whether the current flush or other job waits for the disk. `onWake` is called afterwards. */
+  get isParked(): boolean {
+    return this.#background.isParked;
+  }
+
   /**
    * The error that is stalling the current flush. Undefined if there is no flush or nothing has
    * failed.
@@ -497,12 +510,12 @@ export class Store {
     // Writes may be waiting for a flush, so then the meter takes only one step.
     this.#meter.run(this.#frozen === undefined ? deadline : -Infinity);
     const state = this.#background.run(deadline, mayCompact);
-    return this.#meter.isBusy ? 'more' : state;
+    return this.#meter.isRunnable ? 'more' : state;
   }
 
   /** Completes the current flush synchronously, if `flushPermittedVersion` allows it. Throws on I/O errors. */
   finishFlush(): void {
-    while (this.#background.step(true));
+    this.#background.finishFlush();
   }
 
   /**
@@ -510,8 +523,8 @@ export class Store {
    * and the rows stay in memory.
    */
   flush(upTo = this.#version): void {
-    while (this.#background.step(true));
-    if (this.beginFlush(upTo)) while (this.#background.step(true));
+    this.finishFlush();
+    if (this.beginFlush(upTo)) this.finishFlush();
   }
 
   /**
@@ -783,6 +796,8 @@ export class Store {
    */
   close(): void {
     this.#latest.clear();
+    this.#meter.cancelPass();
+    this.#planner.compactions.stop();
     if (this.#background.stop()) this.#releaseFiles(this.#files);
   }
 
@@ -821,6 +836,7 @@ export class Store {
     return {
       span: this.#span,
       dropped: this.#dropped,
+      loadsAhead: this.#options.fs.loads !== undefined,
       get time() {
         return store.time;
       },
@@ -854,6 +870,7 @@ export class Store {
     const meter = new SpaceMeter({
       clock: this.#options.clock,
       logger: this.#options.logger,
+      inBackground: this.inBackground,
       files: () => this.#files,
       columnsOf: (tid) => survivingColumns(context, tid),
       onCorruption: (error) => this.healer.reportCorruption(error),
@@ -871,6 +888,7 @@ export class Store {
       clock: this.#options.clock,
       meter: this.#meter,
       room: this.#room,
+      inBackground: this.inBackground,
       makeFlushDue: () => this.makeFlushDue(),
       healer: this.healer,
       get removable() {

@@ -1,5 +1,6 @@
 /** Divides the bytes of a segment file among the owners of its tables, from its index alone. */
 import type { SegmentFile } from '../manifest/segment-file.ts';
+import { IndexPrefetch } from '../prefetch/index-prefetch.ts';
 import type { IndexPage } from '../segment/index-page.ts';
 import type { RunDirectory } from '../segment/run-directory.ts';
 import { HEADER_BYTES } from '../segment/segment-format.ts';
@@ -50,6 +51,20 @@ export interface FileVisitor {
 export function* walkFile(file: SegmentFile, visitor: FileVisitor): Generator<void, void> {
   const { info } = file.entry;
   if (visitor.addWhole(info, info.sizeBytes)) return;
+  const prefetch = new IndexPrefetch(file);
+  try {
+    yield* walkPages(file, visitor, prefetch);
+  } finally {
+    prefetch.close();
+  }
+}
+
+function* walkPages(
+  file: SegmentFile,
+  visitor: FileVisitor,
+  prefetch: IndexPrefetch,
+): Generator<void, void> {
+  yield* prefetch.loadRoot();
   const { pages, format } = file.reader();
   yield;
   let start = HEADER_BYTES;
@@ -57,6 +72,7 @@ export function* walkFile(file: SegmentFile, visitor: FileVisitor): Generator<vo
     const end = entry.offset + entry.size;
     // From format 2 on a page follows its blocks, so its place gives their size.
     if (format === 1 || !visitor.addWhole(entry, end - start)) {
+      yield* prefetch.loadPage(number);
       walkPage(file.reader().page(number), visitor);
       yield;
     }

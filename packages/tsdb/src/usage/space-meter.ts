@@ -2,6 +2,7 @@ import { CorruptionError, isSystemError, type Clock, type Logger } from '@tdnode
 import type { FileSet } from '../manifest/file-set.ts';
 import type { SegmentEntry } from '../manifest/manifest.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
+import type { BackgroundSteps, InBackground } from '../prefetch/background-steps.ts';
 import {
   dropsOf,
   expiredBytesOf,
@@ -47,6 +48,7 @@ type ManifestSpace = Omit<SegmentSpace, 'replacedBytes' | 'isMeasured'>;
 export interface MeterHost extends Pick<SpaceRules, 'columnsOf'> {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly inBackground: InBackground;
   files(): FileSet;
   onCorruption(error: CorruptionError): void;
   /** Called after a pass that has measured a file. */
@@ -82,7 +84,7 @@ export class SpaceMeter {
   #droppedBelow = 0;
   #inspections = 0;
   #inspectedBelow = 0;
-  #pass: Generator<void, void> | undefined;
+  #pass: BackgroundSteps<void, void> | undefined;
   #workedMs = 0;
   /** What the last complete pass saw. Times are monotonic. */
   #last: { readonly files: FileSet; readonly basis: Basis; readonly at: number } | undefined;
@@ -103,8 +105,14 @@ export class SpaceMeter {
   inspect(seq: number): void {
     this.#inspections++;
     this.#inspectedBelow = seq;
-    this.#pass = undefined;
+    this.cancelPass();
     this.#restUntil = -Infinity;
+  }
+
+  /** Ends the running pass without a result. */
+  cancelPass(): void {
+    this.#pass?.close();
+    this.#pass = undefined;
   }
 
   /** Whether `inspect` has yet to reach a file. */
@@ -128,6 +136,11 @@ export class SpaceMeter {
     return now - last.at >= REFRESH_MS || !isSame(last.basis, this.#basis);
   }
 
+  /** Whether it is busy, and does not wait for the disk. */
+  get isRunnable(): boolean {
+    return this.isBusy && this.#pass?.isParked !== true;
+  }
+
   /** See `SegmentSpace.isMeasured`. */
   get isMeasured(): boolean {
     const last = this.#last;
@@ -142,15 +155,16 @@ export class SpaceMeter {
     return this.#totals.space;
   }
 
-  /** If a pass is due, runs at least one step, and continues until the monotonic `deadline`. */
+  /** If it is runnable, runs at least one step, and continues until it parks or the monotonic `deadline`. */
   run(deadline: number): void {
-    if (!this.isBusy) return;
+    if (!this.isRunnable) return;
     const { clock, logger } = this.#host;
     const startedAt = clock.monotonic();
-    this.#pass ??= this.#measureAll();
+    const pass = (this.#pass ??= this.#host.inBackground(this.#measureAll()));
     try {
-      let step = this.#pass.next();
-      while (step.done !== true && clock.monotonic() < deadline) step = this.#pass.next();
+      let step = pass.next();
+      while (step.done !== true && !pass.isParked && clock.monotonic() < deadline)
+        step = pass.next();
       this.#workedMs += clock.monotonic() - startedAt;
       if (step.done !== true) return;
       this.#pass = undefined;
@@ -211,17 +225,19 @@ export class SpaceMeter {
     rules: SpaceRules,
     owners: TableOwners | undefined,
   ): Generator<void, FileSpace> {
-    const steps = measureSpace(file, rules, owners);
+    const steps: Generator<void, FileSpace | undefined> = measureSpace(file, rules, owners);
     try {
       // The file is not retained, so that measuring keeps no replaced file on the disk.
       while (!file.isReleased) {
         const step = steps.next();
-        if (step.done === true) return step.value;
+        if (step.done === true) return step.value!;
         yield;
       }
     } catch (error) {
       if (!(error instanceof CorruptionError)) throw error;
       this.#host.onCorruption(error);
+    } finally {
+      steps.return(undefined);
     }
     return servedSpace(file.entry, this.states.keepDays);
   }

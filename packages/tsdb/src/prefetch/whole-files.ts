@@ -1,0 +1,41 @@
+import { isSystemError, type FileSystem, type WantedRange } from '@tdnode/common';
+import { backgroundPrefetcher } from './background-steps.ts';
+import { HeldRanges } from './held-ranges.ts';
+
+/**
+ * Calls `read`, which reads some files whole and in one step. Background work first waits until
+ * they are cached, and evicts afterwards what that has loaded.
+ */
+export function* withLoadedFiles(
+  fs: FileSystem,
+  listPaths: () => readonly string[],
+  read: () => void,
+): Generator<undefined, void> {
+  const prefetcher = backgroundPrefetcher();
+  const held = new HeldRanges(prefetcher);
+  try {
+    if (prefetcher !== undefined) yield* held.load(rangesOf(fs, listPaths));
+    read();
+  } finally {
+    held.close();
+  }
+}
+
+function rangesOf(fs: FileSystem, listPaths: () => readonly string[]): WantedRange[] {
+  try {
+    return listPaths().map((path) => ({ path, position: 0, length: sizeOf(fs, path) }));
+  } catch (error) {
+    // The read meets the same error, and knows what it means.
+    if (isSystemError(error)) return [];
+    throw error;
+  }
+}
+
+function sizeOf(fs: FileSystem, path: string): number {
+  const handle = fs.open(path, 'read');
+  try {
+    return handle.size();
+  } finally {
+    handle.close();
+  }
+}
