@@ -25,13 +25,13 @@ export async function measureUsage(
 ): Promise<ReadonlyMap<number, Omit<DiskUsage, 'owner'>>> {
   const vnode = current();
   const { store, clock } = vnode;
-  const steps = store.usage(ownerOf);
+  const steps = store.inBackground(store.usage(ownerOf));
   try {
     let sliceEnd = clock.monotonic() + SLICE_MS;
     let step = steps.next();
     for (; step.done !== true; step = steps.next()) {
-      if (clock.monotonic() < sliceEnd) continue;
-      await yieldToEventLoop();
+      if (!steps.isParked && clock.monotonic() < sliceEnd) continue;
+      await (steps.isParked ? steps.unparked() : yieldToEventLoop());
       // The vnode was reopened, so these files may be gone. The router asks again.
       if (current().store !== store) throw current().redirect();
       sliceEnd = clock.monotonic() + SLICE_MS;
@@ -41,7 +41,7 @@ export async function measureUsage(
     vnode.healer.noteError(error);
     throw error;
   } finally {
-    steps.return(new Map());
+    steps.close();
   }
 }
 

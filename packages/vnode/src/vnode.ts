@@ -68,6 +68,8 @@ export interface VnodeServices {
   readonly featureLevel?: () => number;
   /** Bytes of WAL that are kept for the archive, at most; omitted or 0: nothing is archived. */
   readonly archiveBytes?: () => number;
+  /** Called when background work has waited for the disk, and `runSlice` is due again. */
+  readonly onWake?: () => void;
   readonly replication: ReplicationServices;
 }
 
@@ -182,7 +184,7 @@ export class Vnode {
     this.openError = openError;
     this.appliedVersion = store.flushedVersion;
     this.retention = new Retention(this);
-    store.setTableStates(this.#tableStates);
+    this.#connect(store);
     this.remover = new Remover(this);
     this.undo = new UndoLog(services, folder, this);
     try {
@@ -193,6 +195,14 @@ export class Vnode {
       closeVnodeFiles(this);
       throw error;
     }
+  }
+
+  #connect(store: Store): void {
+    store.setTableStates(this.#tableStates);
+    store.onWake = () => {
+      this.hasWork = true;
+      this.#services.onWake?.();
+    };
   }
 
   /** A placeholder's flushed version may be too low, and would remove files that are still valid. */
@@ -303,6 +313,11 @@ export class Vnode {
 
   get isRewriting(): boolean {
     return this.store.isRewriting || this.undo.isExtracting;
+  }
+
+  /** Whether its flush or rewrite waits for the disk. */
+  get isParked(): boolean {
+    return this.store.isParked || this.undo.isParked;
   }
 
   /** Whether `flushUpTo` would start a flush. */
@@ -416,7 +431,7 @@ export class Vnode {
     const { metaStore, store, openError } = openFiles(opening);
     this.metaStore = metaStore;
     this.store = store;
-    store.setTableStates(this.#tableStates);
+    this.#connect(store);
     this.openError = openError;
     this.#loadUndoFiles();
     this.#flusher.resetLimit();
@@ -476,7 +491,8 @@ export class Vnode {
     const isRemoving = this.remover.runSlice(deadline);
     this.hasWork = isSaving || isBusy || isHealing || isRemoving;
     this.#flusher.afterSlice();
-    if (mayRewrite && !this.isFlushing && this.undo.wantsExtraction()) this.hasWork = true;
+    const mayExtract = mayRewrite && !this.isFlushing && !this.undo.isParked;
+    if (mayExtract && this.undo.wantsExtraction()) this.hasWork = true;
     return this.hasWork ? 'more' : 'idle';
   }
 
@@ -534,6 +550,7 @@ export class Vnode {
     } finally {
       this.readViews.clear();
       this.pins.clear();
+      this.remover.reset();
       this.undo.stop();
       closeVnodeFiles(this);
     }

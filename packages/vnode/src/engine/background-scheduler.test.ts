@@ -6,7 +6,7 @@ const STEPS = 3;
 
 /** Returns a vnode with one flush to do, followed by `rewritesLeft` rewrites. */
 function newVnode(rewritesLeft: number) {
-  const state = { hasWork: true, isFlushing: true, isRewriting: false };
+  const state = { hasWork: true, isParked: false, isFlushing: true, isRewriting: false };
   return { ...state, steps: 0, rewritesLeft, rewritesDone: 0 };
 }
 
@@ -33,6 +33,23 @@ test('at most two flushes and two rewrites run at once, and endless rewrites sta
   expect(vnodes.some(({ isFlushing }) => isFlushing)).toBe(false);
   expect(vnodes.slice(3).map(({ rewritesDone }) => rewritesDone)).toEqual([2, 2, 2, 0, 2]);
 });
+
+test.each(['isFlushing', 'isRewriting'] as const)(
+  'a parked vnode that %s keeps its place',
+  (job) => {
+    const vnodes = [1, 1, 1].map((count) => ({
+      ...newVnode(count),
+      isFlushing: job === 'isFlushing',
+    }));
+    const scheduler = new BackgroundScheduler<(typeof vnodes)[number]>();
+    scheduler.run(vnodes, step);
+    for (const vnode of vnodes.slice(0, 2))
+      Object.assign(vnode, { hasWork: false, isParked: true });
+    for (let round = 0; round < 10; round++) scheduler.run(vnodes, step);
+    expect(vnodes.map(({ steps }) => steps)).toEqual([1, 1, 0]);
+    expect(vnodes[2]!.rewritesDone).toBe(0);
+  },
+);
 
 test('a closed vnode leaves the queue and gets no more time', () => {
   const vnodes = [1, 1, 1].map((count) => newVnode(count));

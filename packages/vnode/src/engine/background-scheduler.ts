@@ -5,6 +5,8 @@ const MAX_REWRITES = 2;
 /** The part of a vnode that the background scheduler looks at. */
 export interface BackgroundWorker {
   readonly hasWork: boolean;
+  /** Whether its flush or rewrite waits for the disk. It keeps its place meanwhile. */
+  readonly isParked: boolean;
   readonly isFlushing: boolean;
   /** Whether a rewrite (a compaction, or any other job that is not a flush) is in progress. */
   readonly isRewriting: boolean;
@@ -68,11 +70,12 @@ export class BackgroundScheduler<Vnode extends BackgroundWorker> {
 }
 
 /**
- * Counts running rewrites. A vnode without work does not count: its rewrite is stalled behind a
- * flush that waits for other replicas.
+ * Counts running rewrites. A vnode that has no work and is not parked does not count: its rewrite
+ * is stalled behind a flush that waits for other replicas.
  */
 function countRewrites(vnodes: readonly BackgroundWorker[]): number {
   let count = 0;
-  for (const { hasWork, isRewriting } of vnodes) if (hasWork && isRewriting) count++;
+  for (const { hasWork, isParked, isRewriting } of vnodes)
+    if ((hasWork || isParked) && isRewriting) count++;
   return count;
 }

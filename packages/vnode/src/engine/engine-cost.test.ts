@@ -1,6 +1,6 @@
 /** Counts what a short request costs an engine: vnodes examined, messages, and scheduled tasks. */
-import { MemoryLedger, silentLogger, type VgId } from '@tdnode/common';
-import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
+import { MemoryLedger, silentLogger, type FileSystem, type VgId } from '@tdnode/common';
+import { ManualClock, MemoryFileSystem, SlowDisk } from '@tdnode/testkit';
 import { afterEach, expect, test, vi } from 'vitest';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
 import { Vnode } from '../vnode.ts';
@@ -39,9 +39,9 @@ function watchVnodes(): Set<VgId> {
 }
 
 /** Starts an engine with a row in each vnode. Its tasks and timers run only when the test says so. */
-async function start() {
+async function start(fs: FileSystem = new MemoryFileSystem()) {
   const examined = watchVnodes();
-  const [fs, clock, ledger] = [new MemoryFileSystem(), new ManualClock(), MemoryLedger.of(1)];
+  const [clock, ledger] = [new ManualClock(), MemoryLedger.of(1)];
   fs.makeFolder('/data');
   const tasks: (() => void)[] = [];
   const timers = new Map<() => void, number>();
@@ -152,4 +152,28 @@ test('the ledger follows writes, flushes and drops without a tick', async () => 
   check(VG_IDS);
   await client.drop(VG_IDS[0]!);
   check(VG_IDS.slice(1));
+});
+
+test('flushes that wait for their syncs cost no tasks, and wake the engine', async () => {
+  const memory = new MemoryFileSystem();
+  const syncs: (() => void)[] = [];
+  memory.later = (sync) => void syncs.push(sync);
+  const { client, tasks, pass } = await start(new SlowDisk(memory).fs);
+  const runTasks = (): void => {
+    for (let count = 0; tasks.length > 0; count++) {
+      expect(count).toBeLessThan(100);
+      tasks.shift()!();
+    }
+  };
+  const segments = (): string[] => memory.openPaths.filter((path) => path.endsWith('.seg'));
+  // The rows are then old enough for a flush.
+  pass(601_000);
+  expect(segments()).toHaveLength(2);
+  while (syncs.length > 0) {
+    syncs.shift()!();
+    runTasks();
+    expect(segments().length).toBeLessThanOrEqual(2);
+  }
+  for (const vgId of VG_IDS)
+    expect(await client.vnodes.stats({ vgId })).toMatchObject({ commits: 1 });
 });

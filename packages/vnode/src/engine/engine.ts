@@ -155,8 +155,10 @@ export class Engine {
   /** By `DiskAccount.number`, for the disks that have had a vnode of this engine. */
   readonly #spaces = new Map<number, EngineSpace<Vnode>>();
   readonly #background = new BackgroundScheduler<Vnode>();
-  /** The vnodes that have background work, or wait for permission to compact. */
+  /** The vnodes that have background work, are parked, or wait for permission to compact. */
   readonly #working = new Set<Vnode>();
+  /** Whether none of those got a slice last time, since all are parked or queued behind parked ones. */
+  #isBackgroundParked = false;
   readonly #syncs: SyncTimer;
   readonly #delayed: DelayedWrites;
   readonly #images: EngineImages;
@@ -421,6 +423,7 @@ export class Engine {
       openFiles: this.#openFiles,
       cache: this.#cache,
       replication: this.#replication.services,
+      onWake: () => this.#wake(config.vgId),
     };
     const vnode = Vnode.open(services, folder, config);
     const { account } = vnode;
@@ -539,11 +542,15 @@ export class Engine {
     this.#enforceLimits();
     for (const vnode of this.#slots.takeActive()) {
       const { vgId } = vnode.config;
-      if (vnode.hasWork) this.#working.add(vnode);
+      if (vnode.hasWork) {
+        this.#working.add(vnode);
+        this.#isBackgroundParked = false;
+      }
       if (vnode.waiting.hasSettled) this.#slots.markActive(vgId); // until the next output
       this.#syncs.set(vgId, vnode.syncDue);
     }
-    if (this.#working.size > 0 || this.#runner.isRunnable) this.#schedule();
+    const hasBackgroundWork = this.#working.size > 0 && !this.#isBackgroundParked;
+    if (hasBackgroundWork || this.#runner.isRunnable) this.#schedule();
   }
 
   /** Starts the flushes that memory or disk space requires, and resumes delayed writes. */
@@ -812,16 +819,24 @@ export class Engine {
     this.#runner.pump(clock.monotonic() + SLICE_MS);
     for (const vnode of this.#slots.active) if (vnode.hasWork) this.#working.add(vnode);
     const vnodes = Array.from(this.#working);
+    this.#isBackgroundParked = true;
     this.#background.run(vnodes, (vnode, mayCompact) => {
+      this.#isBackgroundParked = false;
       this.#slots.markActive(vnode.config.vgId);
       const isUrgent = this.#memory.isUrgent(vnode) || vnode.store.isCompactionBehind;
       const sliceMs = isUrgent ? URGENT_MS : BACKGROUND_MS;
       vnode.runSlice(clock.monotonic() + sliceMs, mayCompact);
       if (vnode.needsWalTrim) this.#tickOne(vnode);
-      if (mayCompact && !vnode.hasWork) this.#working.delete(vnode);
+      if (mayCompact && !vnode.hasWork && !vnode.isParked) this.#working.delete(vnode);
     });
-    if (!vnodes.some(({ hasWork }) => hasWork)) this.#working.clear();
+    if (!vnodes.some(({ hasWork, isParked }) => hasWork || isParked)) this.#working.clear();
     this.#followUp();
+  }
+
+  /** Gives time to a vnode whose background work has waited for the disk. */
+  #wake(vgId: VgId): void {
+    this.#slots.markActive(vgId);
+    this.#schedule();
   }
 
   /** Starts the WAL syncs that are due. */

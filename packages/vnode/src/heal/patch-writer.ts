@@ -1,7 +1,14 @@
 import { crc32 } from 'node:zlib';
 import type { FileSystem } from '@tdnode/common';
 import type { SnapshotSource } from '@tdnode/sync';
-import { encodeManifest, segmentName, type Hole, type Manifest, type Store } from '@tdnode/tsdb';
+import {
+  encodeManifest,
+  segmentName,
+  type BackgroundSteps,
+  type Hole,
+  type Manifest,
+  type Store,
+} from '@tdnode/tsdb';
 
 /**
  * Writes a patch for another replica to a temporary folder, in background steps. A patch is a set
@@ -12,13 +19,13 @@ import { encodeManifest, segmentName, type Hole, type Manifest, type Store } fro
 export class PatchWriter {
   readonly #fs: FileSystem;
   readonly #dir: string;
-  readonly #steps: Generator<void, Manifest | undefined>;
+  readonly #steps: BackgroundSteps<void, Manifest>;
   #manifest: Manifest | undefined;
 
   constructor(fs: FileSystem, dir: string, store: Store, holes: readonly Hole[]) {
     this.#fs = fs;
     this.#dir = dir;
-    this.#steps = this.#write(store, holes);
+    this.#steps = store.inBackground(this.#write(store, holes));
   }
 
   *#write(store: Store, holes: readonly Hole[]): Generator<void, Manifest> {
@@ -28,6 +35,10 @@ export class PatchWriter {
 
   get isWritten(): boolean {
     return this.#manifest !== undefined;
+  }
+
+  get isParked(): boolean {
+    return this.#steps.isParked;
   }
 
   /**
@@ -40,7 +51,7 @@ export class PatchWriter {
 
   /** Stops the work and removes the files. */
   cancel(): void {
-    this.#steps.return(undefined);
+    this.#steps.close();
     this.#fs.removeFolder(this.#dir);
   }
 

@@ -2,6 +2,7 @@
  * The background scrub of one vnode: repeatedly verifies its files, rate-limited by a byte budget.
  */
 import type { Clock } from '@tdnode/common';
+import type { BackgroundSteps } from '@tdnode/tsdb';
 
 /** Pause before the first pass and between passes. */
 const REST_MS = 30_000;
@@ -9,18 +10,18 @@ const REST_MS = 30_000;
 const STEP_BYTES_MIN = 16 * 1024;
 
 /**
- * Paces a verification. `begin` starts a pass over all files, as a generator that yields the number
+ * Paces a verification. `begin` starts a pass over all files, whose steps yield the number
  * of bytes read in each step.
  */
 export class Scrub {
   readonly #clock: Clock;
-  readonly #begin: () => Generator<number, void>;
-  #pass: Generator<number, void> | undefined;
+  readonly #begin: () => BackgroundSteps<number, void>;
+  #pass: BackgroundSteps<number, void> | undefined;
   #dueAt: number;
   /** Bytes that may still be read; negative after a step that read more. */
   #credit = 0;
 
-  constructor(clock: Clock, begin: () => Generator<number, void>) {
+  constructor(clock: Clock, begin: () => BackgroundSteps<number, void>) {
     this.#clock = clock;
     this.#begin = begin;
     this.#dueAt = clock.monotonic() + REST_MS;
@@ -36,23 +37,29 @@ export class Scrub {
     this.#credit = Math.min(this.#credit, 0) + bytes;
   }
 
-  /** Does one step if the credit allows it; returns whether it did. A step that throws ends the pass. */
+  /** Does one step if the credit and the disk allow it; returns whether it did. A step that throws ends the pass. */
   step(): boolean {
-    if (this.#credit <= 0) return false;
+    if (this.#credit <= 0 || this.#pass?.isParked === true) return false;
     const pass = this.#pass ?? this.#begin();
     const credit = this.#credit;
     const dueAt = this.#dueAt;
-    this.stop();
+    this.#rest();
     const step = pass.next();
     if (step.done === true) return true;
     this.#pass = pass;
     this.#dueAt = dueAt;
-    this.#credit = credit - Math.max(step.value, STEP_BYTES_MIN);
+    // A step that asks for bytes is followed by one that reads them.
+    this.#credit = credit - (pass.isParked ? step.value : Math.max(step.value, STEP_BYTES_MIN));
     return true;
   }
 
   /** Ends the current pass; the next one begins after the usual pause. */
   stop(): void {
+    this.#pass?.close();
+    this.#rest();
+  }
+
+  #rest(): void {
     this.#pass = undefined;
     this.#credit = 0;
     this.#dueAt = this.#clock.monotonic() + REST_MS;

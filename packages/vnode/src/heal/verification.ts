@@ -1,3 +1,5 @@
+import type { BackgroundSteps } from '@tdnode/tsdb';
+
 /** What a vnode had when a verification began. */
 export interface VerificationStart {
   /** Monotonic ms. */
@@ -13,12 +15,12 @@ export interface VerificationStart {
  */
 export class Verification {
   readonly start: VerificationStart;
-  readonly #steps: Generator<number, void>;
+  readonly #steps: BackgroundSteps<number, void>;
   #state: 'reading' | 'read' | 'failed' = 'reading';
   #readBytes = 0;
 
   /** `steps` yields the number of bytes that each step has read. */
-  constructor(start: VerificationStart, steps: Generator<number, void>) {
+  constructor(start: VerificationStart, steps: BackgroundSteps<number, void>) {
     this.start = start;
     this.#steps = steps;
   }
@@ -32,9 +34,9 @@ export class Verification {
     return Math.min(99, Math.floor((100 * this.#readBytes) / Math.max(1, this.start.fileBytes)));
   }
 
-  /** Does one step; returns false if none is left. Throws on I/O errors. */
+  /** Does one step; returns false if none is left, or the pass is parked. Throws on I/O errors. */
   step(): boolean {
-    if (this.#state !== 'reading') return false;
+    if (this.#state !== 'reading' || this.#steps.isParked) return false;
     try {
       const step = this.#steps.next();
       if (step.done === true) this.#state = 'read';
@@ -45,5 +47,9 @@ export class Verification {
       this.#state = 'failed';
       throw error;
     }
+  }
+
+  cancel(): void {
+    this.#steps.close();
   }
 }

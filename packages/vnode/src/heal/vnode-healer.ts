@@ -36,7 +36,7 @@ import type {
   StagedFile,
   Supply,
 } from '@tdnode/sync';
-import type { PatchRequest, Store } from '@tdnode/tsdb';
+import { withLoadedFiles, type PatchRequest, type Store } from '@tdnode/tsdb';
 import type { MetaStore } from '../meta/meta-store.ts';
 import { installFiles } from '../replication/install.ts';
 import { openSnapshot } from '../replication/snapshot.ts';
@@ -117,7 +117,7 @@ export class VnodeHealer implements RefillMachine {
     this.#fs = fs;
     this.#folder = folder;
     this.#host = host;
-    this.scrub = new Scrub(host.clock, () => this.#verifyAll());
+    this.scrub = new Scrub(host.clock, () => host.store.inBackground(this.#verifyAll()));
     for (const name of fs.list(folder))
       if (name === 'refill' || name.startsWith('patch-')) fs.removeFolder(`${folder}/${name}`);
     this.#logOpenError();
@@ -170,10 +170,11 @@ export class VnodeHealer implements RefillMachine {
 
   #beginVerification(): Verification {
     const { clock, store, appliedVersion: version } = this.#host;
+    this.#verification?.cancel();
     this.#metaScrubAt = -Infinity;
     this.#host.hasWork = true;
     const start = { at: clock.monotonic(), version, fileBytes: store.stats().fileBytes };
-    return new Verification(start, this.#verifyAll());
+    return new Verification(start, store.inBackground(this.#verifyAll()));
   }
 
   /** If `error` is a CorruptionError, tells the store and schedules a repair. */
@@ -235,6 +236,7 @@ export class VnodeHealer implements RefillMachine {
   stop(): void {
     for (const writer of this.#writers) this.#cancel(writer);
     this.scrub.stop();
+    this.#verification?.cancel();
     this.#verification = undefined;
     this.#isMetaCorrupt = false;
   }
@@ -478,14 +480,15 @@ export class VnodeHealer implements RefillMachine {
   }
 
   /**
-   * Does one step of background work; returns false if there is none. An I/O error aborts that job,
-   * which is restarted later.
+   * Does one step of background work; returns false if there is none, or it is parked. An I/O error
+   * aborts that job, which is restarted later.
    */
   #step(): boolean {
     let writer: PatchWriter | undefined;
     for (const one of this.#writers) if (!one.isWritten) writer ??= one;
+    if (writer?.isParked === true) return false;
     try {
-      if (writer === undefined) return this.#verification?.step() === true || this.scrub.step();
+      if (writer === undefined) return this.#verifyStep();
       writer.step();
       if (writer.isWritten) this.#patchLacksRoom = false;
     } catch (error) {
@@ -500,13 +503,22 @@ export class VnodeHealer implements RefillMachine {
     return true;
   }
 
+  /** The scrub leaves the disk to a verification, also while that is parked. */
+  #verifyStep(): boolean {
+    const verification = this.#verification;
+    return verification?.state === 'reading' ? verification.step() : this.scrub.step();
+  }
+
   *#verifyAll(): Generator<number, void> {
     const { clock, store, metaStore, replica, openError } = this.#host;
-    replica.repairStateFile();
+    const stateFile = (): string[] => [`${this.#folder}/replica`];
+    for (const _ of withLoadedFiles(this.#fs, stateFile, () => replica.repairStateFile())) yield 0;
     if (openError !== undefined) return;
     if (clock.monotonic() >= this.#metaScrubAt) {
       this.#metaScrubAt = clock.monotonic() + metaStore.sizeBytes / META_SCRUB_RATE;
-      this.#verifyMeta();
+      const dir = `${this.#folder}/meta`;
+      const paths = (): string[] => this.#fs.list(dir).map((name) => `${dir}/${name}`);
+      for (const _ of withLoadedFiles(this.#fs, paths, () => this.#verifyMeta())) yield 0;
       yield metaStore.sizeBytes;
     }
     yield* store.healer.scrub();

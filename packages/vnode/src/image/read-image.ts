@@ -66,6 +66,7 @@ export async function readExtract(source: ImageSource, pinId: number): Promise<E
   for (;;) {
     const step = runExtractSlice(source.vnode(), pinId);
     if (step.isComplete || step.piece !== undefined || clock.monotonic() >= end) return step;
+    await source.vnode().pins.use(pinId).extract?.pieces.unparked();
     await source.pause();
   }
 }
@@ -76,6 +77,7 @@ function runExtractSlice({ pins, healer, clock }: Vnode, pinId: number): Extract
   const end = clock.monotonic() + SLICE_MS;
   try {
     do {
+      if (extract.pieces.isParked) break;
       const { done, value } = extract.pieces.next();
       if (done === true) return { isComplete: true };
       if (value !== undefined) return { piece: filePieceOf(value), isComplete: false };

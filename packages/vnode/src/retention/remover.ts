@@ -6,7 +6,7 @@ import {
   type RemovalOrder,
   type SchemaExpiry,
 } from '@tdnode/contracts';
-import { PartitionSpan } from '@tdnode/tsdb';
+import { PartitionSpan, type BackgroundSteps } from '@tdnode/tsdb';
 import type { MetaSchema } from '../meta/meta.ts';
 import { RecordType } from '../record-type.ts';
 import { OwnOrders } from './own-orders.ts';
@@ -37,7 +37,7 @@ export class Remover {
   #survey = new RowSurvey();
   /** The order that has yet to be carried out. Its times are monotonic. */
   #pending: { readonly order: RemovalOrder; readonly until: number; tryAt: number } | undefined;
-  #pass: Generator<undefined, void> | undefined;
+  #pass: BackgroundSteps<undefined, void> | undefined;
 
   constructor(vnode: RemoverHost) {
     this.#vnode = vnode;
@@ -52,20 +52,24 @@ export class Remover {
     this.#vnode.hasWork = true;
   }
 
-  /** Called when the options or the files were replaced. */
+  /** Called when the options or the files were replaced, or the vnode closes. */
   reset(): void {
+    this.#pass?.close();
     this.#pass = undefined;
     this.#survey = new RowSurvey();
     this.#ownOrders.makeDue();
   }
 
-  /** Works until the monotonic `deadline`, and returns whether work is left. */
+  /** Works until the monotonic `deadline`, and returns whether work is left that is not parked. */
   runSlice(deadline: number): boolean {
     const { clock, logger, config } = this.#vnode;
     const pass = (this.#pass ??= this.#nextPass());
-    if (pass === undefined) return false;
+    if (pass === undefined || pass.isParked) return false;
     try {
-      while (pass.next().done !== true) if (clock.monotonic() >= deadline) return true;
+      while (pass.next().done !== true) {
+        if (pass.isParked) return false;
+        if (clock.monotonic() >= deadline) return true;
+      }
     } catch (error) {
       // The order is still pending, so a write that a full disk has refused is soon tried again.
       const cause = errorMessageOf(error);
@@ -76,14 +80,14 @@ export class Remover {
     return true;
   }
 
-  #nextPass(): Generator<undefined, void> | undefined {
+  #nextPass(): BackgroundSteps<undefined, void> | undefined {
     const { clock, retention } = this.#vnode;
     const own = retention.hidesRows ? undefined : this.#ownOrders.take();
     if (own !== undefined) this.order(own);
     const pending = this.#pending;
     if (pending === undefined || clock.monotonic() < pending.tryAt) return undefined;
     pending.tryAt = clock.monotonic() + RETRY_MS;
-    return this.#validOrder() && this.#run();
+    return this.#validOrder() && this.#vnode.store.inBackground(this.#run());
   }
 
   /** The pending order, if this replica may carry it out now. */

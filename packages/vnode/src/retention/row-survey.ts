@@ -46,22 +46,38 @@ export class RowSurvey {
     const isComplete = part.from < scope.database;
     const known = identity && this.#known.get(identity);
     if (known?.isComplete === isComplete) return known;
-    const oldest = new Map<number, number>();
-    for (let tid = part.tidFirst; tid <= part.tidLast && tid < meta.tables.end; tid++) {
-      if (tid % STEP_TABLES === 0) yield;
-      const uid = meta.schemaOf(tid)?.uid;
-      if (uid === undefined || !(isComplete || scope.shorter.has(uid))) continue;
-      const found = oldest.get(uid) ?? Infinity;
-      // No other table can have an older row.
-      if (found <= part.from) continue;
-      const time = part.oldestOf(tid);
-      if (time < found) oldest.set(uid, time);
-    }
+    const oldest = yield* oldestBySchema(meta, part, isComplete ? undefined : scope.shorter);
     const surveyed = { partition, to, version, isComplete, oldest };
     if (identity !== undefined) this.#known.set(identity, surveyed);
     yield;
     return surveyed;
   }
+}
+
+/** The oldest time of each schema in a part, or only of those in `wanted`. */
+function* oldestBySchema(
+  meta: Meta,
+  part: StoredPart,
+  wanted: SurveyScope['shorter'] | undefined,
+): Generator<undefined, Map<number, number>> {
+  const oldest = new Map<number, number>();
+  const prefetch = part.prefetch?.();
+  try {
+    for (let tid = part.tidFirst; tid <= part.tidLast && tid < meta.tables.end; tid++) {
+      if (tid % STEP_TABLES === 0) yield;
+      const uid = meta.schemaOf(tid)?.uid;
+      if (uid === undefined || wanted?.has(uid) === false) continue;
+      const found = oldest.get(uid) ?? Infinity;
+      // No other table can have an older row.
+      if (found <= part.from) continue;
+      if (prefetch !== undefined) yield* prefetch.load(tid);
+      const time = part.oldestOf(tid);
+      if (time < found) oldest.set(uid, time);
+    }
+  } finally {
+    prefetch?.close();
+  }
+  return oldest;
 }
 
 function finish<T>(steps: Generator<undefined, T>): T {

@@ -1,7 +1,16 @@
-import { CorruptionError, isSystemError, type Clock, type FileSystem } from '@tdnode/common';
 import {
+  CorruptionError,
+  MAX_LOAD_BYTES,
+  SequentialPrefetch,
+  isSystemError,
+  type Clock,
+  type FileSystem,
+} from '@tdnode/common';
+import {
+  backgroundPrefetcher,
   decodeManifest,
   segmentName,
+  type BackgroundSteps,
   type Manifest,
   type SegmentEntry,
   type Store,
@@ -48,7 +57,7 @@ interface LinkedRanges {
  */
 export class Extractor {
   readonly #host: ExtractorHost;
-  #running: { readonly undoId: number; readonly steps: Generator<void, void> } | undefined;
+  #running: { readonly undoId: number; readonly steps: BackgroundSteps<void, void> } | undefined;
   #due: DueLinks[] = [];
   /** The live segments for which `#due` was planned, and the monotonic time when that plan ends. */
   #plannedFor: readonly SegmentEntry[] | undefined;
@@ -64,6 +73,11 @@ export class Extractor {
     return this.#running !== undefined;
   }
 
+  /** Whether the running extraction waits for the disk. */
+  get isParked(): boolean {
+    return this.#running?.steps.isParked === true;
+  }
+
   /** Whether a link stays, or its extraction has failed. */
   isDeferred(link: string): boolean {
     return this.#deferred.has(link);
@@ -77,12 +91,13 @@ export class Extractor {
     return this.#due.length > 0;
   }
 
-  /** Works until the monotonic `deadline`. */
+  /** Works until it parks, or until the monotonic `deadline`. */
   runSlice(deadline: number): void {
-    while (this.poll()) {
+    while (!this.isParked && this.poll()) {
       if (this.#running === undefined) {
         const due = this.#due.shift()!;
-        this.#running = { undoId: due.undoId, steps: this.#extractAll(due) };
+        const steps = this.#host.store().inBackground(this.#extractAll(due));
+        this.#running = { undoId: due.undoId, steps };
       }
       if (this.#running.steps.next().done === true) this.#running = undefined;
       if (this.#host.clock.monotonic() >= deadline) return;
@@ -96,7 +111,7 @@ export class Extractor {
       if (parseName(link)?.undoId === undoId) this.#deferred.delete(link);
     this.#due = this.#due.filter((due) => due.undoId !== undoId);
     if (this.#running?.undoId !== undoId) return;
-    this.#running.steps.return();
+    this.#running.steps.close();
     this.#running = undefined;
   }
 
@@ -145,9 +160,16 @@ export class Extractor {
   *#readLinks(file: UndoFile, into: LinkedRanges[]): Generator<void, void> {
     const path = `${this.#host.files.dir}/${file.name}`;
     const handle = this.#host.fs.open(path, 'read');
+    const prefetcher = backgroundPrefetcher();
+    let prefetch: SequentialPrefetch | undefined;
     try {
+      if (prefetcher !== undefined)
+        prefetch = new SequentialPrefetch(prefetcher, { path, position: 0, length: handle.size() });
       let read = { end: 0, crc: 0 };
       while (read.end < handle.size()) {
+        prefetch?.pass(read.end);
+        // The frame's length is not known yet, but few are longer.
+        if (prefetch?.reach(read.end + MAX_LOAD_BYTES) === false) yield;
         const { frame, ...next } = readFrame({ handle, path }, read.end, read.crc);
         if (frame.kind === 'links')
           into.push({ manifest: decodeManifest(frame.manifest, path), ranges: frame.ranges });
@@ -156,6 +178,7 @@ export class Extractor {
       }
       requireWhole(path, read.crc, file.crc);
     } finally {
+      prefetch?.close();
       handle.close();
     }
   }
