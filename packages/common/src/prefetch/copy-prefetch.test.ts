@@ -53,7 +53,7 @@ test('a copy evicts what it has loaded, and nothing else', () => {
   }
   prefetch.close();
   expect(disk.cachedBytes('/a')).toBe(MIB);
-  expect(disk.fs.loads.coldReaders).toBe(0);
+  expect(disk.fs.loads.coldReaders.background).toBe(0);
 });
 
 test('cached bytes of an opened file are allowed at once', () => {

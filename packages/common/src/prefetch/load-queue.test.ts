@@ -100,7 +100,7 @@ test('closing drops the loads that have not started, and calls nothing back', ()
   prefetcher.whenReady(() => calls.push('ready'));
   prefetcher.close();
   finishOldest();
-  expect([running, calls, queue.coldReaders]).toEqual([[], [], 0]);
+  expect([running, calls, queue.coldReaders.query]).toEqual([[], [], 0]);
 });
 
 test('the watchdog sees a hung load while later ones come and go', () => {
@@ -116,7 +116,8 @@ test('the watchdog sees a hung load while later ones come and go', () => {
 
 test('many cold readers share the memory for reading ahead', () => {
   const { queue } = open(1);
-  const readers = Array.from({ length: 64 }, () => new Prefetcher(queue, 'background'));
+  const readers = Array.from({ length: 64 }, () => new Prefetcher(queue, 'query'));
+  for (const reader of readers) reader.turnCold();
   expect(readers[0].roundBytes).toBe(1 << 20);
   for (const reader of readers.slice(1)) reader.close();
   expect(readers[0].roundBytes).toBe(16 << 20);

@@ -11,6 +11,8 @@ const MAX_BACKGROUND_LOADS = 4;
  */
 const MAX_LOAD_RANGES = 8;
 const QUICK_LOAD_MS = 25;
+/** The share of the slots that syncs may take, so that loads go on during slow ones. */
+const SYNC_SHARE = 1 / 4;
 /** After a read from a disk, reads are checked beforehand for this long. */
 const WARY_MS = 10_000;
 /** Load numbers wrap at this, to fit their cell in `DiskHealth`. */
@@ -55,7 +57,7 @@ export interface LoadQueueOptions {
 
 interface RunningLoad {
   readonly number: number;
-  readonly priority: ReadPriority;
+  readonly priority: ReadPriority | 'sync';
   readonly disk: DiskHealth | undefined;
 }
 
@@ -64,8 +66,8 @@ export class LoadQueue {
   readonly cache: FileCache;
   readonly clock: LoadQueueOptions['clock'];
   readonly soon: LoadQueueOptions['soon'];
-  /** The open prefetchers that are cold. They share the memory for reading ahead. */
-  coldReaders = 0;
+  /** The open prefetchers that are cold. Those of queries share the memory for reading ahead. */
+  readonly coldReaders: Record<ReadPriority, number> = { query: 0, background: 0 };
   readonly #slots: number;
   readonly #disks: LoadQueueOptions['disks'];
   readonly #waiting: Record<ReadPriority, FairQueue<FileLoads['owner'], FileLoads>> = {
@@ -75,6 +77,7 @@ export class LoadQueue {
   /** Oldest first. */
   readonly #running: RunningLoad[] = [];
   #rangesPerLoad = 1;
+  readonly #waitingSyncs = new Set<() => void>();
   #lastNumber = 0;
   #waryUntil = -Infinity;
 
@@ -111,6 +114,24 @@ export class LoadQueue {
     this.#waiting[owner.priority].removeAll(owner);
   }
 
+  /**
+   * Calls `start` once a background job may sync a file on the pool. The sync takes a slot, and so no
+   * thread from the WAL. The returned call, made once, frees that slot or withdraws the request.
+   */
+  addSync(path: string, start: () => void): () => void {
+    let running: RunningLoad | undefined;
+    const run = (): void => {
+      running = this.#takeSlot('sync', this.diskOf(path));
+      start();
+    };
+    this.#waitingSyncs.add(run);
+    this.#startLoads();
+    return () => {
+      this.#waitingSyncs.delete(run);
+      if (running !== undefined) this.#freeSlot(running);
+    };
+  }
+
   /** Counts a read for which the thread itself has waited. */
   countBlockingRead(path: string, bytes: number, tookMs: number): void {
     this.#waryUntil = this.clock.monotonic() + WARY_MS;
@@ -119,7 +140,8 @@ export class LoadQueue {
   }
 
   #startLoads(): void {
-    while (this.#running.length < this.#slots) {
+    this.#startSyncs();
+    while (this.#hasFreeSlot) {
       const loads = this.#nextFile();
       if (loads === undefined) return;
       const { owner, ranges } = loads;
@@ -136,10 +158,27 @@ export class LoadQueue {
     return count;
   }
 
+  get #hasFreeSlot(): boolean {
+    return this.#running.length < this.#slots;
+  }
+
+  #countRunning(wanted: RunningLoad['priority']): number {
+    return this.#running.filter(({ priority }) => priority === wanted).length;
+  }
+
+  /** Syncs go before loads, because writes may be waiting for a flush. */
+  #startSyncs(): void {
+    for (const run of this.#waitingSyncs) {
+      if (!this.#hasFreeSlot || this.#countRunning('sync') >= this.#slots * SYNC_SHARE) return;
+      this.#waitingSyncs.delete(run);
+      run();
+    }
+  }
+
   #nextFile(): FileLoads | undefined {
     const { query, background } = this.#waiting;
-    const inBackground = this.#running.filter(({ priority }) => priority === 'background').length;
-    const forQueries = this.#running.length - inBackground;
+    const inBackground = this.#countRunning('background');
+    const forQueries = this.#countRunning('query');
     // While queries keep the disk busy, background jobs get one slot.
     if (inBackground === 0 && forQueries > 0) return background.shift() ?? query.shift();
     if (!query.isEmpty) return query.shift();
@@ -147,12 +186,9 @@ export class LoadQueue {
   }
 
   #start({ owner, ranges, onLoaded }: FileLoads): void {
-    this.#lastNumber = (this.#lastNumber % MAX_LOAD_NUMBER) + 1;
     const disk = this.diskOf(ranges[0]!.path);
-    const running = { number: this.#lastNumber, priority: owner.priority, disk };
+    const running = this.#takeSlot(owner.priority, disk);
     const began = this.clock.monotonic();
-    this.#running.push(running);
-    this.#markOldest(disk);
     this.cache.load(ranges, (missing) => {
       const now = this.clock.monotonic();
       const diskBytes = bytesOf(missing ?? ranges);
@@ -162,9 +198,7 @@ export class LoadQueue {
         // A system that does not tell what is cached takes no advice either.
         this.#adaptDepth(missing !== undefined && now - began < QUICK_LOAD_MS);
       }
-      this.#running.splice(this.#running.indexOf(running), 1);
-      this.#markOldest(disk);
-      this.#startLoads();
+      this.#freeSlot(running);
       onLoaded({ ranges: ranges.length, missing: missing ?? [], diskBytes });
     });
   }
@@ -172,6 +206,20 @@ export class LoadQueue {
   #adaptDepth(mayGrow: boolean): void {
     const ranges = mayGrow ? this.#rangesPerLoad + 1 : Math.ceil(this.#rangesPerLoad / 2);
     this.#rangesPerLoad = Math.min(MAX_LOAD_RANGES, ranges);
+  }
+
+  #takeSlot(priority: RunningLoad['priority'], disk: DiskHealth | undefined): RunningLoad {
+    this.#lastNumber = (this.#lastNumber % MAX_LOAD_NUMBER) + 1;
+    const running = { number: this.#lastNumber, priority, disk };
+    this.#running.push(running);
+    this.#markOldest(disk);
+    return running;
+  }
+
+  #freeSlot(running: RunningLoad): void {
+    this.#running.splice(this.#running.indexOf(running), 1);
+    this.#markOldest(running.disk);
+    this.#startLoads();
   }
 
   /** Shows the watchdog which load has waited longest for a disk. */

@@ -55,7 +55,7 @@ export class Prefetcher implements DiskReads {
   #mayRestart = false;
   #hasMissedInStep = false;
   #cachedReads = 0;
-  /** The calls of `load` that are not done. */
+  /** The calls of `load` and `waitForSync` that are not done. */
   #loading = 0;
   #awaited: (() => boolean)[] = [];
   #onReady: (() => void) | undefined;
@@ -90,7 +90,8 @@ export class Prefetcher implements DiskReads {
 
   /** The most bytes to ask for at a time. Many readers take less, so that nothing is evicted unread. */
   get roundBytes(): number {
-    const share = THREAD_ROUND_BYTES / Math.max(1, this.#queue.coldReaders);
+    // Every vnode is scrubbed nearly all the time, so background jobs must not shorten the rounds.
+    const share = THREAD_ROUND_BYTES / Math.max(1, this.#queue.coldReaders.query);
     return Math.max(MIN_ROUND_BYTES, Math.min(MAX_ROUND_BYTES, Math.floor(share)));
   }
 
@@ -109,7 +110,7 @@ export class Prefetcher implements DiskReads {
   turnCold(): void {
     if (this.#isCold || this.#isClosed) return;
     this.#isCold = true;
-    this.#queue.coldReaders++;
+    this.#queue.coldReaders[this.priority]++;
   }
 
   noteCachedRead(): void {
@@ -170,6 +171,26 @@ export class Prefetcher implements DiskReads {
     if (this.#loading > 0 && !hasArrived()) this.#awaited.push(hasArrived);
   }
 
+  /** As `LoadQueue.addSync`. */
+  addSync(path: string, start: () => void): () => void {
+    return this.#queue.addSync(path, start);
+  }
+
+  /** Asks the driver not to resume the work before the returned call is made, which must happen once. */
+  waitForSync(): () => void {
+    let hasEnded = false;
+    this.#loading++;
+    // The wait does not count as one for a read.
+    this.#lastPath = undefined;
+    this.waitFor(() => hasEnded);
+    return () => {
+      if (this.#isClosed) return;
+      hasEnded = true;
+      this.#loading--;
+      this.#reviewWaits();
+    };
+  }
+
   /** Calls `onReady` once the work no longer `isWaiting`, which it must be now. `close` cancels the call. */
   whenReady(onReady: () => void): void {
     const { clock } = this.#queue;
@@ -184,7 +205,7 @@ export class Prefetcher implements DiskReads {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    if (this.#isCold) this.#queue.coldReaders--;
+    if (this.#isCold) this.#queue.coldReaders[this.priority]--;
     if (this.#loading === 0) return;
     this.#queue.cancel(this);
     this.#loading = 0;

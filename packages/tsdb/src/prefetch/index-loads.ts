@@ -1,24 +1,34 @@
-/** Loads the roots of indexes, whose place is known only once a file's footer has been read. */
+/** Says which bytes hold the roots of indexes. A root's place is known only once the file's footer has been read. */
 import { CorruptionError, isSystemError, type WantedRange } from '@tdnode/common';
-import type { SegmentFile } from '../manifest/segment-file.ts';
+import type { SegmentEntry } from '../manifest/manifest.ts';
 import { readFooter } from '../segment/footer.ts';
 import { HEADER_BYTES } from '../segment/segment-format.ts';
+import type { SegmentBytes } from '../segment/segment-types.ts';
 
 /** The end of a file that is loaded first. It has the footer, and the root of about 80 pages. */
 const TAIL_BYTES = 8 << 10;
 
-/** Yields what `SegmentFile.reader` would read of these files. Each list must be loaded before the next step. */
-export function* rootLoads(files: readonly SegmentFile[]): Generator<WantedRange[], void> {
-  const unindexed = files.filter((file) => !file.isIndexed);
-  if (unindexed.length === 0) return;
-  yield unindexed.flatMap((file) => {
-    const { path } = file;
-    const position = tailOf(file);
-    const tail = { path, position, length: file.entry.info.sizeBytes - position, isUnopened: true };
-    return position === 0 ? [tail] : [{ ...tail, position: 0, length: HEADER_BYTES }, tail];
-  });
+/** A segment file whose size is known without opening it. */
+export interface ListedFile extends SegmentBytes {
+  readonly entry: SegmentEntry;
+  /** Whether it has been superseded. A read would then open it again, and nothing would close it. */
+  readonly isReleased?: boolean;
+}
 
-  const rests = unindexed.flatMap((file) => {
+/** The header and the footer. */
+export function footerLoads(file: ListedFile): WantedRange[] {
+  const position = tailOf(file);
+  const length = file.entry.info.sizeBytes - position;
+  const tail = { path: file.path, position, length, isUnopened: true };
+  return position === 0 ? [tail] : [{ ...tail, position: 0, length: HEADER_BYTES }, tail];
+}
+
+/** Yields what opening the indexes of these files reads. Each list must have arrived before the next step. */
+export function* rootLoads(files: readonly ListedFile[]): Generator<WantedRange[], void> {
+  if (files.length === 0) return;
+  yield files.flatMap(footerLoads);
+
+  const rests = files.flatMap((file) => {
     const position = ifReadable(file, () => readFooter(file).indexOffset) ?? Infinity;
     const length = tailOf(file) - position;
     return length > 0 ? [{ path: file.path, position, length }] : [];
@@ -26,7 +36,7 @@ export function* rootLoads(files: readonly SegmentFile[]): Generator<WantedRange
   if (rests.length > 0) yield rests;
 }
 
-function tailOf({ entry }: SegmentFile): number {
+function tailOf({ entry }: ListedFile): number {
   return Math.max(0, entry.info.sizeBytes - TAIL_BYTES);
 }
 
@@ -34,8 +44,8 @@ function tailOf({ entry }: SegmentFile): number {
  * Reads from a file ahead of its reader. Returns undefined if the file has been released since, or
  * if the read fails: the reader meets the same error if it comes that far, and reports it.
  */
-export function ifReadable<T>(file: SegmentFile, read: () => T): T | undefined {
-  if (file.isReleased) return undefined;
+export function ifReadable<T>(file: ListedFile, read: () => T): T | undefined {
+  if (file.isReleased === true) return undefined;
   try {
     return read();
   } catch (error) {

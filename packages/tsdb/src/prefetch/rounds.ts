@@ -66,8 +66,8 @@ export class Rounds {
       for (; next < files.length && numbers.length < this.#filesPerRound; next++)
         if (this.#search.overlaps(files[next]!.entry.info)) numbers.push(next);
       this.#filesPerRound = Math.min(MAX_INDEX_READS, this.#filesPerRound * GROWTH);
-      for (const ranges of rootLoads(numbers.map((number) => files[number]!)))
-        yield { ranges, reached: this.#reached };
+      const unindexed = numbers.map((number) => files[number]!).filter((file) => !file.isIndexed);
+      for (const ranges of rootLoads(unindexed)) yield { ranges, reached: this.#reached };
       yield* this.#loadPages(numbers.flatMap((number) => this.#pagesOf(number)));
     }
   }

@@ -121,7 +121,7 @@ describe('an image', () => {
     expect(checksums).toEqual(image.files.map(({ crc }) => crc));
     expect(group.cache.blockingReads).toEqual([]);
     expect(group.cachedBytes('tsdb')).toBe(0);
-    expect(group.cache.fs.loads.coldReaders).toBe(0);
+    expect(group.cache.fs.loads.coldReaders.background).toBe(0);
   });
 
   test.each<[string, (node: TestNode, path: string) => void]>([
@@ -151,7 +151,7 @@ describe('an image', () => {
     expect(await group.cluster.wait(failure)).toMatchObject({
       detail: expect.stringContaining('no longer pinned'),
     });
-    expect(group.cache.fs.loads.coldReaders).toBe(0);
+    expect(group.cache.fs.loads.coldReaders.background).toBe(0);
   });
 
   test('has the same old records as from the cache, forwards and backwards', async () => {
@@ -185,7 +185,7 @@ describe('another replica', () => {
     );
     expect(group.cache.waits).toBeLessThan(5);
     expect(group.cachedBytes('tsdb')).toBe(0);
-    expect(group.cache.fs.loads.coldReaders).toBe(0);
+    expect(group.cache.fs.loads.coldReaders.background).toBe(0);
     expect(await group.rowsOn(node)).toBe(group.rows);
   });
 
@@ -229,7 +229,7 @@ describe('another replica', () => {
     expect(group.cache.diskBytes).toBeGreaterThan(9 * MIB);
     expect(blockingBytes).toBeLessThan(5 * MIB);
     expect(group.cachedBytes('wal')).toBeLessThan(5 * MIB);
-    expect(group.cache.fs.loads.coldReaders).toBe(0);
+    expect(group.cache.fs.loads.coldReaders.background).toBe(0);
     expect(await group.rowsOn(node)).toBe(group.rows);
   });
 
@@ -250,10 +250,10 @@ describe('another replica', () => {
     const group = await Group.begin([1, 2, 3]);
     const { cluster, cache, leader } = group;
     await lagging(group);
-    while (cache.fs.loads.coldReaders === 0) await cluster.advance(10);
+    while (cache.fs.loads.coldReaders.background === 0) await cluster.advance(10);
     await cluster.wait(leader.client.drop(vgId));
     await cluster.advance(100);
-    expect(cache.fs.loads.coldReaders).toBe(0);
+    expect(cache.fs.loads.coldReaders.background).toBe(0);
     expect(group.errors).toEqual([]);
   });
 });

@@ -260,7 +260,7 @@ export class Seed {
     while (store.flushedVersion < version) {
       store.runSlice(clock.monotonic() + SLICE_MS, false);
       if (store.flushError !== undefined) throw new Error(store.flushError);
-      await pause();
+      await (store.isParked ? new Promise<void>((wake) => (store.onWake = wake)) : pause());
       assert(this.#files === files, 'the seed must not be discarded during a flush');
     }
     this.#memtable.set(0);
