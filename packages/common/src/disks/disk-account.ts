@@ -1,4 +1,37 @@
-/** Decides who may take the free space of a data disk. See docs/internals/disk-space.md. */
+/**
+ * Decides who may take the free space of a data disk. See docs/internals/disk-space.md.
+ *
+ * An example, in MiB. A disk of 8,000 has a `minimalDataDirGB` of 1,000. Its dnode has
+ *
+ * - 100 of *unflushed* rows, whose flush will need about as much again;
+ * - 1,200 of dropped tables in segments. They are *kept* for an undrop, but may be given up;
+ * - 200 of *lent* files: a compaction has replaced them, and they go when a query ends.
+ *
+ * These figures give five thresholds:
+ *
+ *     headroom       800   a tenth of the disk, which background work leaves to writes
+ *     working room   700   100 to flush, and 1,200 / 2 to rewrite the segments
+ *     short        1,000   the larger of the minimum and the working room
+ *     shortfall      800   the same, but the 200 that are lent count towards the minimum
+ *     critical       550   100 to flush, and three quarters of the 600 to rewrite
+ *
+ * As the disk fills, they decide:
+ *
+ *      free   a rewrite may take   a copy may take   shortfall
+ *     3,000        2,200                2,000             0      both leave the headroom
+ *       900          450                    0             0      short, until the query ends
+ *       750          375                    0            50      kept things are given up
+ *       500          400                    0           300      critical: writes wait
+ *
+ * A copy stops at 1,000, so that it does not cost the dropped tables. A rewrite frees space, so it may
+ * take half of what is left, and on a critical disk all but the 100 for the flush. The mnode answers a
+ * *shortfall* with a *horizon*: the time up to which kept things are given up, oldest first.
+ *
+ * Background work takes its space through a *reservation*. A compaction that reserves 500 of the
+ * 3,000 leaves 1,700 to other rewrites. Once it has written 300, the file system shows 2,700 free, but
+ * the *settled* space is still 3,000, because the compaction removes its output if writes need the
+ * room. The thresholds are compared with the settled space, so running work causes no shortage.
+ */
 import { LedgerShare, type DiskLedger, type LedgerEntry } from './disk-ledger.ts';
 import { Reservation } from './reservation.ts';
 
@@ -14,15 +47,18 @@ const HEADROOM_SHARE = 0.1;
 const MAX_HEADROOM_BYTES = 1024 ** 3;
 
 /**
- * Where the headroom is nearly or wholly used, work leaves these shares of the free space instead. A
- * small replica must still be rebuilt there, and only a rewrite frees the space of deleted rows.
+ * Background work leaves this share of the settled space free, if that is less than the headroom.
+ * Otherwise a nearly full disk could neither rebuild a small replica nor rewrite away deleted rows.
  */
 const LEFT_SHARE = { copy: 9 / 10, rewrite: 1 / 2, criticalRewrite: 1 / 8 } as const;
 
-/** About what clients and leaders may have sent before they are made to wait. */
+/** An estimate of the bytes that clients and leaders still send before a pause reaches them. */
 const WRITES_UNDER_WAY_BYTES = 16 * 1024 ** 2;
 
-/** Writes wait below this share of the working room. The gap gives a shortage time to end first. */
+/**
+ * A disk is critical, and writes wait, below this share of the working room. It is less than 1, so
+ * that giving up kept things can end a shortage before any write has to wait.
+ */
 const CRITICAL_SHARE = 3 / 4;
 
 /** The file system's own figures, which include what other programs store. */
@@ -62,8 +98,9 @@ export class DiskAccount {
   }
 
   /**
-   * A shortage gives up what is kept from this time or earlier, in ms since 1970. The mnode sets it,
-   * since it alone knows the age of everything. Without an mnode it is Infinity.
+   * While the disk is short, the drops, undos and retained WAL from this time or earlier are given up.
+   * It is in ms since 1970. The mnode sets it, since it alone knows the age of all of them. Without
+   * an mnode it is Infinity, so that all are given up.
    */
   get horizon(): number {
     return this.#ledger.get('horizon');
@@ -73,12 +110,12 @@ export class DiskAccount {
     this.#ledger.set('horizon', time);
   }
 
-  /** Takes the size of all the dnode's files on this disk. */
+  /** Records the size of all the dnode's files on this disk. */
   noteUsed(bytes: number): void {
     this.#ledger.set('usedBytes', bytes);
   }
 
-  /** 0 if the disk's size is unknown. */
+  /** The space that background work leaves to writes; 0 if the disk's size is unknown. */
   get headroomBytes(): number {
     // Under a small quota, a share of the whole file system could exceed all that the dnode has.
     const allowedBytes = this.#ledger.get('usedBytes') + this.#ledger.limit.bytes;
@@ -87,8 +124,8 @@ export class DiskAccount {
   }
 
   /**
-   * The space that would be free without background work, which gives way when it must. It includes
-   * removed files whose space the file system has yet to show.
+   * The space that would be free if running background work removed its output, as it does when writes
+   * need the room. It includes removed files whose space the file system has yet to show.
    */
   get settledBytes(): number {
     const settled = this.#ledger.get('settledBytes');
@@ -101,19 +138,20 @@ export class DiskAccount {
     return Math.max(this.minimalFreeBytes, this.#workingRoom(this.total('keptInSegments')));
   }
 
-  /** The bytes to free before the disk is no longer short; 0 if it is not. */
+  /** The bytes of kept things to give up, as of the last reading; 0 if none need to go. */
   get lastShortfall(): number {
-    // Lent files come back by themselves, so they count only where writes are in danger.
+    // Lent files go when their user ends, so nothing is given up to reach the minimum in their place.
+    // The working room is needed now, so there they count as used.
     const minimal = this.minimalFreeBytes - this.total('lent');
-    // Waiting writes would at once take the least that lets them go on.
+    // If writes are waiting, they would use up a bare working room at once. So a headroom more is freed.
     const forWrites = this.total('delayed') > 0 ? this.headroomBytes : 0;
     const working = this.#workingRoom(this.total('keptInSegments')) + forWrites;
     return Math.max(0, Math.ceil(Math.max(minimal, working) - this.settledBytes));
   }
 
-  /** The bytes to free before further writes leave room for the work that frees space; 0 if they do. */
+  /** The bytes to free before writes can go on without taking the room of flushes and rewrites; 0 if they can. */
   get criticalBytes(): number {
-    // Running work gives way only at its next write.
+    // Running work notices a lack of space only when it next writes, so here its output counts as used.
     const forWrites = this.#workingRoom(0, CRITICAL_SHARE) + this.total('written');
     return Math.max(0, Math.max(this.#criticalRoom, forWrites) - this.settledBytes);
   }
@@ -145,7 +183,8 @@ export class DiskAccount {
    * count at once, even if the file system shows them later.
    */
   countRemoval(bytesToFree: () => number, remove: () => void): void {
-    // With space to spare nothing is gained, and a later shortage could be noticed too late.
+    // With space to spare and no quota, the bytes are not counted early: that would gain nothing, and
+    // could hide the start of a later shortage.
     const hasSpare = this.measure() >= this.shortageBytes && this.lastShortfall === 0;
     if (hasSpare && this.#ledger.limit.bytes === Infinity) return remove();
     const ledger = this.#ledger;
@@ -155,12 +194,14 @@ export class DiskAccount {
     ledger.limit.noteRemoval(bytes);
     const note = ledger.beginReading();
     const after = this.#gauge.freeBytes();
-    // The rise is noted first, or it would be taken for the return of this removal's late part.
+    // The new free space is noted before the removal. In the other order, the bytes that the file system
+    // has shown already would be subtracted from those that it has yet to show.
     ledger.lateSpace.noteFree(after);
     if (after < Infinity) ledger.lateSpace.noteRemoval(bytes, after - before);
     note(after);
   }
 
+  /** `lastShortfall` after a new reading. */
   shortfall(): number {
     this.measure();
     return this.lastShortfall;
@@ -191,6 +232,7 @@ export class DiskAccount {
     const share = LEFT_SHARE[work === 'rewrite' && this.isCritical ? 'criticalRewrite' : work];
     const forWrites = Math.min(this.headroomBytes, this.settledBytes * share);
     const hasLostAll = this.horizon === Infinity && this.lastShortfall > 0;
+    // A copy's output stays, so it must not cause a shortage in which kept things are given up.
     const mayCauseLoss = work === 'copy' && this.total('kept') > 0 && !hasLostAll;
     return Math.max(forWrites, this.total('unflushed'), mayCauseLoss ? this.shortageBytes : 0);
   }
@@ -201,6 +243,7 @@ export class DiskAccount {
     return free - this.floorFor(work) - this.total('promised');
   }
 
+  /** The settled space below which the disk is critical. Garbage needs a rewrite too, so it counts. */
   get #criticalRoom(): number {
     return this.#workingRoom(this.total('keptInSegments') + this.total('garbage'), CRITICAL_SHARE);
   }
