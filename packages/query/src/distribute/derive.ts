@@ -1,4 +1,36 @@
-/** Derives the distribution of a node's rows. It has one if every operator below it keeps vgroups apart. */
+/**
+ * The rules for which operators can run in the vnodes, below the gather that collects their rows.
+ *
+ *     select * from (select ts, v - lag(v) over (partition by dev order by ts) as d from st)
+ *     where d > 1
+ *
+ * Without its projections, the plan changes like this:
+ *
+ *     filter d > 1                            gather
+ *       window lag(v) by dev          =>        filter d > 1              in each vgroup
+ *         gather                                  window lag(v) by dev    in each vgroup
+ *           vgroup 2: rows of st                    vgroup 2: rows of st
+ *           vgroup 3: rows of st                    vgroup 3: rows of st
+ *
+ * A node has a *distribution* if each vgroup can compute its share of the node's rows alone. It is
+ * derived from the gather upwards, by one rule per operator. The filter looks at one row at a time, so
+ * it has one if its input has. The window has one only if no value of `dev` occurs in two vgroups.
+ *
+ * The schema does not say that, so the rule asks a *question*: how far do the rows with equal values
+ * of the tag `dev` reach, among the tables that are read? The answer is their *span*:
+ *
+ *     vgroup 2   vgroup 3   span
+ *     dev 1, 2   dev 3, 4   `table`    the window moves
+ *     dev 1, 1   dev 3, 4   `vgroup`   the window moves
+ *     dev 1, 2   dev 2, 4   `any`      the window stays at the coordinator, and so does the filter
+ *
+ * An answer costs requests to the vnodes, and a new table can make it wrong, so a distribution lists
+ * the questions that it relies on. `partition by tbname` needs none: its span is always `table`.
+ *
+ * The result must also keep its order. Where one vgroup cannot simply follow the other, `sortedBy` has
+ * the columns by which the gather interleaves them. Those that an operator would drop are passed on
+ * after its own, as *hidden* columns. `distribute.ts` rewrites the plan by these rules.
+ */
 import { batchBytes, timeArithmetic } from '@tdnode/common';
 import type { PartOperator, Program, SentRows } from '@tdnode/contracts';
 import {
@@ -68,10 +100,11 @@ function ofGather(source: Gather, demand: Demand): Distribution | undefined {
   const { merge, columns } = source;
   const fragment = source.targets[0]?.fragment;
   if (fragment?.kind === 'rows' || fragment?.kind === 'series') {
-    // Its key is not among the columns, and its limit holds for all vgroups together.
+    // An ordered merge must stay if its order is needed, since its sort key is not among the columns.
+    // It must also stay if it has a limit, which counts the rows of all vgroups together.
     if (merge.kind === 'ordered' && (needsOrder(source, demand) || merge.limit !== undefined))
       return undefined;
-    // The vnodes have already discarded what they can.
+    // With `top`, the vnodes send only their best rows already, so moving operators would save nothing.
     if ('top' in fragment) return undefined;
     const tableKeys = columns.map((_, at) => tableKeyOf(fragment.outputs[at]!));
     const isByTable = merge.kind === 'concat';
@@ -79,7 +112,8 @@ function ofGather(source: Gather, demand: Demand): Distribution | undefined {
   }
   if (fragment?.kind !== 'aggregate' || merge.kind !== 'aggregate') return undefined;
   const keys = merge.shape.groupBy.map(tableKeyOf);
-  // Other states are no larger than the tags that would have to be compared.
+  // A question pays only if the states are large: one per window, or with retained values. Other
+  // states cost no more to send than the tags that would answer it.
   const areLarge = merge.shape.window !== undefined || retainsValues(merge);
   const { span, questions } = spanOfKeys(source, keys, areLarge ? demand.lookUp : undefined);
   if (span === 'any') return undefined;
@@ -89,8 +123,9 @@ function ofGather(source: Gather, demand: Demand): Distribution | undefined {
 }
 
 /**
- * Appends an operator that keeps the order of its input. `passed` has the input column of each of
- * its own that is a copy. `operatorOf` must append the `hidden` input columns to those.
+ * Appends an operator that keeps the order of its input. For each of its columns, `passed` has the
+ * position of the input column that it copies, or something else if it is computed. `operatorOf` must
+ * return the operator with the `hidden` input columns appended to its own.
  */
 function followedBy(
   input: Distribution,
@@ -111,7 +146,10 @@ function followedBy(
   };
 }
 
-/** Hidden columns would shift those that an operator appends to its input. */
+/**
+ * An operator that appends columns to its input cannot follow hidden ones: its own would no longer be
+ * at the positions that the plan expects.
+ */
 function hasHiddenColumns(distribution: Distribution, node: PhysicalNode): boolean {
   return distribution.columns.length > node.columns.length;
 }
@@ -136,7 +174,7 @@ function ofRowOperator(
   return followedBy(input, node, [...node.shown, undefined], () => node);
 }
 
-/** The input with the span of some of its columns. Undefined if equal values may lie in several vgroups. */
+/** Adds the span of the `keys` columns to a distribution. Undefined if equal keys may lie in several vgroups. */
 export function partitioned(
   input: Distribution | undefined,
   keys: readonly number[],
@@ -164,7 +202,8 @@ function ofGroupOperator(
     return countsGroups && !isAlone ? undefined : followedBy(input, node, all, () => node);
   }
   if (!hasFewWindows(node)) return undefined;
-  // An open range ends with the last row of any group.
+  // A fill without an upper bound ends at the last row of all groups, which one of several vgroups
+  // does not know. And a filled row copies only the keys, so no other column can give its order.
   if (
     (node.range.isOpen && !isAlone) ||
     !input.sortedBy.every(({ column }) => keys.includes(column))
@@ -184,7 +223,7 @@ function hasFewWindows({ window, range: { from, to } }: Pick<Fill, 'window' | 'r
   );
 }
 
-/** With a limit, the result has the first rows of each vgroup. */
+/** If the sort has a limit, each vgroup applies it to its own rows, and the caller must apply it to all. */
 export function ofSort({ input: below, ...node }: Sort, demand: Demand): Distribution | undefined {
   const input = distributionOf(below, demand);
   if (input === undefined) return undefined;
@@ -196,7 +235,7 @@ export function ofSort({ input: below, ...node }: Sort, demand: Demand): Distrib
   }));
 }
 
-/** If keys tell tables apart and those arrive one by one, only one table has to be buffered. */
+/** If no partition spans two tables, and tables arrive one by one, the operator need buffer only one table. */
 function tableByTable(
   partitioning: Partitioning,
   input: Distribution & { readonly span: TagSpan },
@@ -209,7 +248,7 @@ function tableByTable(
   return { ...partitioning, contiguous, isArranged };
 }
 
-/** Whether these are the rows of a scan, which has each table in this order. */
+/** Whether the rows come straight from a scan that already returns each table's rows in `order`. */
 function isOrderOfScan(order: readonly SortColumn[], { source, operators }: Distribution): boolean {
   const { fragment } = source.targets[0]!;
   if (fragment.kind !== 'rows' || operators.length > 0) return false;
@@ -227,7 +266,8 @@ function ofWindow(
   const input = partitioned(distributionOf(below, demand), keys, demand.lookUp);
   if (input === undefined || hasHiddenColumns(input, below)) return undefined;
   const isOneTable = input.span === 'table';
-  // Partitions come in the order of their first rows, which all their rows must therefore tell.
+  // The window returns whole partitions, in the order of their first rows. The gather can restore
+  // that order only if each column of `sortedBy` is constant within a partition.
   const isConstant = ({ column }: SortColumn): boolean =>
     keys.includes(column) || (isOneTable && input.tableKeys[column] !== undefined);
   if (!input.sortedBy.every(isConstant)) return undefined;
@@ -237,7 +277,7 @@ function ofWindow(
   return followedBy({ ...input, isByTable }, node, passed, () => ({ ...node, partitioning }));
 }
 
-/** Whether the states of any division of the rows merge to the same results, in any order. */
+/** Whether the rows can be divided in any way, and the partial states merged in any order, with the same results. */
 export function ignoresDivision({ partitioning, fragment }: Aggregate): boolean {
   return partitioning === undefined && takesRowsAsGiven(fragment) && fragment.companionOf < 0;
 }
@@ -247,9 +287,11 @@ function ofAggregate(aggregate: Aggregate, demand: Demand): Distribution | undef
   const { merge, time } = node;
   const isByAppearance = followsAppearance(merge);
   const positions = keyPositionsOf(node);
-  // A partition may leave out keys, so that it has the steps between their groups.
+  // A partition can span several groups, to see the steps from the rows of one to those of another.
+  // It must then lie in one vgroup as a whole, so only the keys that it has count.
   const dividing = positions.filter((at) => node.partitioning?.keys.includes(at) ?? true);
-  // An aggregate that can be split needs no questions.
+  // If the vnodes can send partial states instead (`splitAggregate`), that works for any span. So no
+  // question is asked, and the whole aggregate moves only if its span is known without one.
   const lookUp = ignoresDivision(aggregate) ? undefined : demand.lookUp;
   const keepsOrder = demand.keepsOrder && isByAppearance;
   const input = partitioned(distributionOf(below, { ...demand, keepsOrder }), dividing, lookUp);
@@ -257,7 +299,8 @@ function ofAggregate(aggregate: Aggregate, demand: Demand): Distribution | undef
   const keys = positions.map((at) => input.tableKeys[at]);
   let order: readonly SortColumn[] | undefined = [];
   if (needsOrder(input.source, demand)) {
-    // Groups would appear by time, across all vgroups.
+    // These groups are ordered by when they first appear among the rows of all vgroups, merged by
+    // time. No column of the result has that order, so the gather could not restore it.
     if (isByAppearance && time !== undefined && node.partitioning === undefined) return undefined;
     order = isByAppearance ? orderOfTables(input, keys) : groupOrderOf(merge, keys);
   }
@@ -275,7 +318,7 @@ function ofJoin(
   { left, right: small, ...node }: HashJoin,
   demand: Demand,
 ): Distribution | undefined {
-  // Both depend on the left rows of all vgroups.
+  // Whether a right row has no match, and which number a row has, depend on the left rows of all vgroups.
   if (keepsRightRows(node.type) || node.outputs.includes('rowNumber')) return undefined;
   const input = distributionOf(left, demand);
   if (input === undefined || hasHiddenColumns(input, left)) return undefined;
@@ -289,15 +332,18 @@ function ofJoin(
   }));
 }
 
-/** A join is derived once for each operator above it that stays at the coordinator. */
+/**
+ * Caches the batches of a `values` node, because its join is derived again for each operator above it
+ * that stays at the coordinator.
+ */
 const batchesOfValues = new WeakMap<object, SentRows['batches']>();
 
-/** Undefined unless the plan has the node's rows, and they are few. */
+/** A join's right input, to be sent to each vgroup. Undefined unless its rows are in the plan, and few. */
 function sentRowsOf(node: PhysicalNode): SentRows | undefined {
   if (node.kind === 'filter' || node.kind === 'project') {
     const { input, ...operator } = node;
     const programs = operator.kind === 'filter' ? [operator.condition] : operator.outputs;
-    // Each vgroup would draw other values.
+    // Each vgroup would evaluate a volatile function by itself, and so join with different rows.
     if (programs.some((one) => typeof one !== 'number' && isVolatile(one))) return undefined;
     const rows = sentRowsOf(input);
     return rows && { ...rows, operators: [...rows.operators, operator] };
