@@ -1,6 +1,27 @@
 /**
- * One select that cuts the rows of some partitions into windows again, and corrects their results.
- * This file reads and writes; `PartitionRecut` decides.
+ * Cuts the rows of some partitions into session, state or event windows again, with one select, and
+ * corrects their stored results. This file reads and writes; `PartitionRecut` decides.
+ *
+ * An example: `count(*)` with `session(ts, 10s)`, and a late row at second 12.
+ *
+ *     rows           0  5  (12)  20  25     40  45     60
+ *     stored         0: 2        20: 2      40: 2      60: 1
+ *     cut            [----------------------)
+ *     stored after   0: 5                   40: 2      60: 1
+ *
+ * A *cut* is the range of one partition in which windows may have moved: here from the last stored
+ * start before the change to the second after it. The select finds one window there. It replaces the
+ * result at 0. The result at 20 has no successor with its start, so it is deleted.
+ *
+ * Rows can also go, and the way in which they go decides what becomes of the results:
+ *
+ * - A *retraction* encloses rows that were wrong, and the results follow it. A delete of exactly the
+ *   row at 60 is one, so the result at 60 is deleted too.
+ * - A *loss* encloses rows that were right, and that expiry, a drop or the delete of a time range has
+ *   removed. A result that may include them stays. After a delete from 44 to 50, the result at 40 is
+ *   still 2. Late rows at 41 and 42 do not change it: the window is *skipped*, and the user is told.
+ * - A *recalculation* is the user's word that the rows which are left in a range are the right ones. It
+ *   ends the losses there, so `recalculate` from 40 to 50 makes that result 3.
  */
 import { assert, ticksPerSecond, timeArithmetic, type Batch } from '@tdnode/common';
 import { WHOLE_SOURCE, type TimeSpan } from '@tdnode/contracts';
@@ -29,7 +50,7 @@ export interface RecutScope {
   readonly retractions: readonly Retraction[];
 }
 
-/** What `recut` has found. */
+/** What `recut` could not store or has left as it was, and its decisions for each partition. */
 export interface RecutOutcome {
   readonly failures: TableFailures;
   /** The stored windows that stay, because they include rows that the source has lost. */
@@ -37,11 +58,11 @@ export interface RecutOutcome {
   readonly partitions: readonly PartitionRecut[];
 }
 
-/** How a recut avoids the values that have made a select fail. */
+/** After a value has made the select fail, these narrow the next attempt so that it does not read that value. */
 export interface Narrowing {
-  /** With these, it reads only the tables of its partitions. */
+  /** The tables of each partition. If given, the select reads only those of the cuts. */
   readonly members?: Members | undefined;
-  /** Reads its one partition instead of a select. */
+  /** If given, there is one cut, and this reads those of its windows that do not fail, in place of the select. */
   readonly sound?: SoundWindows;
 }
 
@@ -52,7 +73,7 @@ interface Recut extends RecutScope, Narrowing {
   readonly byPartition: ReadonlyMap<string, PartitionRecut>;
 }
 
-/** Throws TaosError, and can then be repeated. */
+/** Stores the new windows of the cuts, then deletes the stale ones. Throws TaosError, and can then be repeated. */
 export async function recut(
   cuts: readonly Cut[],
   scope: RecutScope,
@@ -72,7 +93,8 @@ async function readStored(cuts: readonly Cut[], scope: RecutScope): Promise<Recu
   const { plan, table } = scope.query.parts;
   const names = cuts.map(({ partition }) => partition);
   const from = Math.min(...cuts.map((cut) => cut.from));
-  // Rows of other tables at the start of the next window may belong to the one before it.
+  // Several tables can have a row at the time where a cut ends, and some of those rows may belong to
+  // the cut's last window. So the range includes that time.
   const end = plan.windows.next(Math.max(...cuts.map((cut) => cut.end)));
   const stored = await table.read({ from, end }, scope.slice.signal, names);
   const asOpen = await readOpenTest(names, from, scope);
@@ -84,7 +106,11 @@ async function readStored(cuts: readonly Cut[], scope: RecutScope): Promise<Recu
   return { ...scope, range: { from, end }, stored, byPartition };
 }
 
-/** The clock or a partition's own later rows may have closed a window. */
+/**
+ * Returns the test for windows that are still open, and so are not stored yet. A window closes when the
+ * clock, or a later row of its partition, has passed its end by the gap and the watermark. A state
+ * window also needs a row of another state.
+ */
 async function readOpenTest(
   names: readonly string[],
   from: number,
@@ -110,7 +136,7 @@ async function readOpenTest(
   };
 }
 
-/** Takes the windows that still exist out of `stored`. */
+/** Stores the windows that the select finds, and takes them out of `stored`, which leaves the stale ones there. */
 async function storeNewWindows(work: Recut): Promise<TableFailures> {
   const { query, slice, coverage, range, stored, byPartition, members, sound } = work;
   const { plan, table } = query.parts;
@@ -138,7 +164,10 @@ async function storeNewWindows(work: Recut): Promise<TableFailures> {
   return failures;
 }
 
-/** The windows that are left in `stored` have no successor: they were merged, moved or reopened. */
+/**
+ * Deletes the results in the cuts that are left in `stored`. No new window has their start: they were
+ * merged, moved, emptied or reopened. A result stays if its window has failed or has a loss.
+ */
 async function retractStaleWindows(work: Recut): Promise<void> {
   const { query, slice, coverage, range, stored, byPartition, sound } = work;
   const lossesOf = await coverage.findLosses(range, slice.signal);
@@ -153,7 +182,13 @@ async function retractStaleWindows(work: Recut): Promise<void> {
   }
 }
 
-/** A recalculation ends the losses in its range, but keeps the results from before a table's oldest row. */
+/**
+ * Whether a stored window must stay although a recalculation has found no rows for it.
+ *
+ * A recalculation ends the losses in its range, so they no longer protect any result. But a result from
+ * before a table's oldest row is all that is left of its rows. The recalculation's retractions begin
+ * at that row, so a window in its range stays unless a retraction of its partition overlaps it.
+ */
 function outlastsRows(
   partition: string,
   window: WindowRange,
