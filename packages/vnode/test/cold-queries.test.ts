@@ -130,6 +130,18 @@ test('after one miss, further queries do not block at all', async () => {
   expect(disk.blockingReads).toEqual([]);
 });
 
+test('columns that the engine has in memory are not loaded again', async () => {
+  const { disk, rows } = await openCold();
+  const query = (table) => rows(`select max(a) from ${table} where ts < ${START + DAY}`);
+  await query('f1');
+  disk.evictAll();
+  // A query that finds all in memory never turns cold, so this one also reads a later partition.
+  await rows(`select max(a) from f5 where ts < ${START + 4 * DAY}`);
+  const [first] = segmentsOf(disk.fs);
+  expect(disk.requests.length).toBeGreaterThan(0);
+  expect(disk.cachedBytes(first)).toBe(0);
+});
+
 test('a scan that has begun on cached files turns cold where they end', async () => {
   const { disk, server, rows } = await openCold();
   const text = 'select * from n1 order by ts desc';

@@ -20,7 +20,7 @@ import { BatchPrefetch } from '../prefetch/batch-prefetch.ts';
 import { coldQuery } from '../prefetch/region-scout.ts';
 import type { IndexPage } from '../segment/index-page.ts';
 import { firstPageOf } from '../segment/segment-reader.ts';
-import type { StoredBlock } from '../segment/stored-block.ts';
+import { NARROW_RATIO, type StoredBlock } from '../segment/stored-block.ts';
 import { PieceBlock } from './blocks.ts';
 import { ClippedRun } from './clipped-run.ts';
 import { BlockPiece } from './file-pieces.ts';
@@ -37,8 +37,6 @@ import type { ScratchPool } from './scratch.ts';
  * provides statistics for them.
  */
 const LONG_ROWS = 256;
-/** A read of less than 1 / `NARROW_RATIO` of a block's rows is narrow. */
-const NARROW_RATIO = 4;
 /** Tables to examine between yields. */
 const STEP_TABLES = 1024;
 /** Visiting a cached index page costs about as much as examining this many tables. */

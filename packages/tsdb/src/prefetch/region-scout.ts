@@ -33,10 +33,10 @@ export class RegionScout {
     region: Region,
     options: Pick<RoundOptions, 'start' | 'isCertain' | 'gaps'> & { readonly lead: Lead },
   ) {
-    const trustsSpec = prefetcher.misses <= MAX_TRUSTED_MISSES;
+    const trustsGuesses = prefetcher.misses <= MAX_TRUSTED_MISSES;
     const maxBytes = (): number => prefetcher.roundBytes;
     this.#prefetcher = prefetcher;
-    this.#rounds = new Rounds(region, { ...options, trustsSpec, maxBytes }).all();
+    this.#rounds = new Rounds(region, { ...options, trustsGuesses, maxBytes }).all();
     this.#lead = options.lead;
     this.#missesBefore = prefetcher.misses;
     this.#advance();

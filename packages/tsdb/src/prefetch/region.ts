@@ -5,7 +5,7 @@ import type { CursorSpec } from '../cursor/scan.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import type { IndexPage } from '../segment/index-page.ts';
 import { firstPageOf, type PagedIndex } from '../segment/segment-reader.ts';
-import type { StoredBlock } from '../segment/stored-block.ts';
+import { NARROW_RATIO, type StoredBlock } from '../segment/stored-block.ts';
 
 /** More than the pages of a file, and than the blocks of a page. */
 const PAGE_LIMIT = 2 ** 20;
@@ -84,15 +84,15 @@ export class RegionSearch {
     return spec.descending ? numbers.reverse() : numbers;
   }
 
-  /** The wanted blocks of a page, in the order of reading. `trustsSpec` applies `CursorSpec.needsRows`. */
-  blocksOf(page: IndexPage, trustsSpec: boolean): WantedBlock[] {
+  /** The wanted blocks of a page, in the order of reading. `trustsGuesses` leaves out the rows that are probably not read. */
+  blocksOf(page: IndexPage, trustsGuesses: boolean): WantedBlock[] {
     const { spec, readBy } = this.#region;
     const { path } = page.context;
     const blocks: WantedBlock[] = [];
     for (const [number, runs] of this.#countRuns(page).entries()) {
       if (runs === 0) continue;
       const block = page.block(number);
-      const isRead = readBy !== 'index' && (!trustsSpec || this.#needsRows(block, runs));
+      const isRead = readBy !== 'index' && (!trustsGuesses || this.#needsRows(block, runs));
       const extents = isRead ? block.extentsOf(spec.colIds) : [];
       const ranges = extents.map(({ offset, size }) => ({ path, position: offset, length: size }));
       blocks.push({ number, ranges: spec.descending ? ranges.reverse() : ranges });
@@ -121,10 +121,9 @@ export class RegionSearch {
   #needsRows(block: StoredBlock, wantedRuns: number): boolean {
     const { spec, readBy } = this.#region;
     const { blockStart } = block.page.runs;
-    const isWhole =
-      block.tsFirst >= spec.from &&
-      block.tsLast <= spec.to &&
-      wantedRuns === blockStart[block.number + 1]! - blockStart[block.number]!;
+    const runs = blockStart[block.number + 1]! - blockStart[block.number]!;
+    if (wantedRuns * NARROW_RATIO < runs) return !block.hasCachedRuns(spec.colIds);
+    const isWhole = block.tsFirst >= spec.from && block.tsLast <= spec.to && wantedRuns === runs;
     if (!isWhole || (block.isShared && readBy === 'cursors')) return true;
     return spec.needsRows?.(new BlockPiece(block, spec), block.isShared) ?? true;
   }

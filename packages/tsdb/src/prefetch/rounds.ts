@@ -29,7 +29,7 @@ export interface RoundOptions {
   readonly isCertain: boolean;
   readonly gaps: Gaps;
   /** See `RegionSearch.blocksOf`. */
-  readonly trustsSpec: boolean;
+  readonly trustsGuesses: boolean;
   readonly maxBytes: () => number;
 }
 
@@ -108,10 +108,10 @@ export class Rounds {
   *#loadBlocks({ file: number, page }: WantedPage): Generator<Round, void> {
     const file = this.#fileAt(number);
     const { maxBytes } = this.#options;
-    const trustsSpec = this.#options.trustsSpec && !this.#maySplitBlocks(number);
+    const trustsGuesses = this.#options.trustsGuesses && !this.#maySplitBlocks(number);
     const { descending } = this.#region.spec;
     const read = ifReadable(file, () => file.reader().page(page));
-    for (const block of read === undefined ? [] : this.#search.blocksOf(read, trustsSpec)) {
+    for (const block of read === undefined ? [] : this.#search.blocksOf(read, trustsGuesses)) {
       for (const range of block.ranges) this.#ranges.add(range);
       this.#reached = positionOf({ file: number, page, block: block.number }, descending);
       const { bytes, count } = this.#ranges;

@@ -33,6 +33,8 @@ export const TIMES = -1;
  * the whole block.
  */
 const SPARSE_SCAN_RATIO = 3;
+/** A read of less than 1 / `NARROW_RATIO` of a block's rows is narrow. */
+export const NARROW_RATIO = 4;
 /** A block's number in its page fits these bits. */
 const BLOCK_BITS = 16;
 /** Heap bytes of a cached vector. */
@@ -134,20 +136,37 @@ export class StoredBlock {
 
   /** The parts of the file that a scan of these columns and the times may read, ascending. */
   extentsOf(colIds: readonly number[]): Omit<Extent, 'crc'>[] {
-    const columns = colIds.map((colId) => this.columnIndex(colId)).filter((column) => column >= 0);
-    if (!this.isRegular) columns.push(TIMES);
+    const columns = this.#storedColumns(colIds);
     if (columns.length === 0) return [];
-    const parts = columns
-      .sort((a, b) => a - b)
-      .map((column) => ({
-        offset: this.offset + this.#offsetOf(column),
-        size: this.#offsetOf(column + 1) - this.#offsetOf(column),
-      }));
+    const parts = columns.map((column) => ({
+      offset: this.offset + this.#offsetOf(column),
+      size: this.#offsetOf(column + 1) - this.#offsetOf(column),
+    }));
     const isReadWhole =
       this.page.context.format === 1 ||
       this.#areMost(colIds.length) ||
       parts.some((part) => isMostOf(this, part));
     return isReadWhole ? [{ offset: this.offset, size: this.size }] : parts;
+  }
+
+  /** Whether the page cache has what a read of a few of its tables needs of these columns. */
+  hasCachedRuns(colIds: readonly number[]): boolean {
+    return this.#storedColumns(colIds).every(
+      (column) =>
+        this.#decoded?.[column + 1] !== undefined ||
+        this.page.readers.find(this.#readerKey(column)) !== undefined,
+    );
+  }
+
+  /** The numbers of those columns that have bytes in the block, and of its times, ascending. */
+  #storedColumns(colIds: readonly number[]): number[] {
+    const columns = colIds.map((colId) => this.columnIndex(colId)).filter((column) => column >= 0);
+    if (!this.isRegular) columns.push(TIMES);
+    return columns.sort((a, b) => a - b);
+  }
+
+  #readerKey(column: number): number {
+    return (column << BLOCK_BITS) | this.number;
   }
 
   #areMost(columns: number): boolean {
@@ -212,7 +231,7 @@ export class StoredBlock {
    */
   runReader(column: number): RunReader | undefined {
     if (this.#decoded?.[column + 1] !== undefined) return undefined;
-    const key = (column << BLOCK_BITS) | this.number;
+    const key = this.#readerKey(column);
     return this.page.readers.find(key) ?? this.#newRunReader(column, key);
   }
 
