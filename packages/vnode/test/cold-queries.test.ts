@@ -132,11 +132,11 @@ test('after one miss, further queries do not block at all', async () => {
 
 test('columns that the engine has in memory are not loaded again', async () => {
   const { disk, rows } = await openCold();
-  const query = (table) => rows(`select max(a) from ${table} where ts < ${START + DAY}`);
+  const query = (table) => rows(`select ts, a from ${table} where ts < ${START + DAY}`);
   await query('f1');
   disk.evictAll();
   // A query that finds all in memory never turns cold, so this one also reads a later partition.
-  await rows(`select max(a) from f5 where ts < ${START + 4 * DAY}`);
+  await rows(`select ts, a from f5 where ts < ${START + 4 * DAY}`);
   const [first] = segmentsOf(disk.fs);
   expect(disk.requests.length).toBeGreaterThan(0);
   expect(disk.cachedBytes(first)).toBe(0);
