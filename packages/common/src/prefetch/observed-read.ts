@@ -20,11 +20,13 @@ let wasLastReadSlow = false;
 export function observedRead(file: ObservedFile, into: Uint8Array, position: number): number {
   const { path, handle, loads } = file;
   const prefetcher = currentPrefetcher();
+  const watch = prefetcher?.watchRead() ?? 'timed';
+  if (watch === 'unwatched') return handle.read(into, position);
+
   let began = loads.clock.monotonic();
-  if (prefetcher?.checksReads === true && loads.isWary(began)) {
+  if (watch === 'checked' && loads.isWary(began)) {
     const length = Math.min(into.length, handle.size() - position);
-    if (loads.isCached({ path, position, length }) === false) prefetcher.noteMiss(0, 0);
-    else prefetcher.noteCachedRead();
+    if (loads.isCached({ path, position, length }) === false) prefetcher?.noteMiss(0, 0);
     began = loads.clock.monotonic();
   }
 

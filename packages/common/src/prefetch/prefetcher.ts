@@ -10,8 +10,14 @@ import type { FinishedLoad, LoadQueue, ReadPriority } from './load-queue.ts';
 const THREAD_ROUND_BYTES = 64 << 20;
 const MAX_ROUND_BYTES = 16 << 20;
 const MIN_ROUND_BYTES = 256 << 10;
-/** After this many of its reads were found cached, a query's further reads are not checked. */
+/** A query's first reads are checked, if the thread is wary. Later ones are only timed. */
 const CHECKED_READS = 32;
+/** From this many cached reads on, only one in `SAMPLED_READS` is timed, since that costs a scan of small blocks 5 %. */
+const TIMED_READS = 256;
+const SAMPLED_READS = 4;
+
+/** How a read finds out whether it misses the cache: beforehand, by its duration, or not at all. */
+export type ReadWatch = 'checked' | 'timed' | 'unwatched';
 
 /** Thrown by a read that has missed the cache, if the driver has offered to start the work again. */
 export class ColdRestart extends Error {}
@@ -83,11 +89,6 @@ export class Prefetcher implements DiskReads {
     return this.#hasMissedInStep || this.isWaiting;
   }
 
-  /** Whether a read should first ask if its bytes are cached, while the thread is wary. */
-  get checksReads(): boolean {
-    return !this.#isCold && this.#cachedReads < CHECKED_READS;
-  }
-
   /** The most bytes to ask for at a time. Many readers take less, so that nothing is evicted unread. */
   get roundBytes(): number {
     // Every vnode is scrubbed nearly all the time, so background jobs must not shorten the rounds.
@@ -113,8 +114,12 @@ export class Prefetcher implements DiskReads {
     this.#queue.coldReaders[this.priority]++;
   }
 
-  noteCachedRead(): void {
-    this.#cachedReads++;
+  /** Called before each read. */
+  watchRead(): ReadWatch {
+    if (this.#isCold) return 'timed';
+    const reads = this.#cachedReads++;
+    if (reads < CHECKED_READS) return 'checked';
+    return reads < TIMED_READS || reads % SAMPLED_READS === 0 ? 'timed' : 'unwatched';
   }
 
   /** Turns cold, and ends the work's step. Throws ColdRestart if that is the first miss and the driver allows it. */
