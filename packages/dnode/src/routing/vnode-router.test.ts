@@ -142,6 +142,17 @@ test('a vnode that moved is looked up again', async () => {
   expect(asked).toEqual([2, 3]);
 });
 
+test('a new leader is found although the former replicas do not name it', async () => {
+  const nameless = Array.from({ length: 100 }, () => new RedirectError([]));
+  const { router, asked } = routerOf({ 1: nameless, 2: nameless }, [
+    [1, 2],
+    [1, 2, 3],
+  ]);
+  await router.vnodes.stats({ vgId: VG });
+  expect(asked.at(-1)).toBe(3);
+  expect(asked.length).toBeLessThan(6);
+});
+
 test('rows that may have been stored are resent only if the first row wins; reads and unsent rows always are', async () => {
   const rows = routerOf({ 2: [lost(true)] }, [[2, 3]]);
   await expect(rows.router.vnodes.write(VG, 'submit', new Uint8Array(8))).rejects.toThrow();

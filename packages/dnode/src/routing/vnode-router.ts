@@ -87,6 +87,8 @@ const BACKOFF: Backoff = { firstMs: 10, maxMs: 200 };
 const FULL_DISK_SEARCH_MS = 2_000;
 /** A replica that leaves a survey unanswered for this long, or for an election timeout, is silent. */
 const SILENCE_MS = 1_000;
+/** While no replica serves a vgroup, its placement is reloaded this often. */
+const REFRESH_MS = 1_000;
 
 /** The retry state of one call. */
 interface Search {
@@ -133,6 +135,8 @@ export class VnodeRouter {
   readonly #remotes = new Map<number, VnodeService>();
   /** The dnode to try first for each vgroup: its last known leader, or a guess after a failure. */
   readonly #leaders = new Map<number, number>();
+  /** The vgroups whose placement is being reloaded, or was a moment ago. */
+  readonly #refreshing = new Set<number>();
   readonly #spreader = new ReadSpreader();
   readonly #changes: ChangeOrder;
   readonly #silence: SilenceWatch;
@@ -300,6 +304,7 @@ export class VnodeRouter {
       case 'backoff':
         if (await this.#lacksMajority(search, error)) throw this.#timeoutError(search, error);
         failed.clear();
+        void this.#refreshMeanwhile(vgId);
         return this.#options.clock.sleep(backoffMs(BACKOFF, search.round++));
       case 'lost':
         throw this.#lostError(vgId) ?? error;
@@ -359,6 +364,17 @@ export class VnodeRouter {
       () => 'refreshed',
       () => 'unavailable',
     );
+  }
+
+  /**
+   * After a move, the leader may be a replica that neither the cached placement nor the followers'
+   * redirects name. The search does not wait for the reload, since the mnode may be electing too.
+   */
+  async #refreshMeanwhile(vgId: VgId): Promise<void> {
+    if (this.#refreshing.has(vgId)) return;
+    this.#refreshing.add(vgId);
+    await this.#refresh(vgId);
+    this.#options.clock.after(REFRESH_MS, () => this.#refreshing.delete(vgId));
   }
 
   /** Sets `search.outage` if no replica is worth an attempt, which could hang until its deadline. */
