@@ -19,8 +19,8 @@ export class PartitionRecut {
   readonly #starts: StoredStarts;
   readonly #changedFrom: number;
   readonly #asOpen: OpenTest;
-  /** The starts of the new windows that are only what a loss has left of stored ones. */
-  readonly #remnants = new Set<number>();
+  /** The new windows that are only what a loss has left of stored ones: the end of each, by its start. */
+  readonly #remnants = new Map<number, number>();
 
   constructor(cut: Cut, starts: StoredStarts, changedFrom: number, asOpen: OpenTest) {
     this.cut = cut;
@@ -40,7 +40,7 @@ export class PartitionRecut {
       const open = this.#asOpen(this.cut.partition, window);
       this.open ??= open;
       if (open !== undefined) continue;
-      if (this.#starts.isRemnant(window, losses)) this.#remnants.add(start);
+      if (this.#starts.isRemnant(window, losses)) this.#remnants.set(start, end);
       const repeatsRows = this.#remnants.has(start) && !this.#starts.has(start);
       if (!repeatsRows) byStart.set(start, window);
       else if (end >= this.#changedFrom) this.skipped.push(start);
@@ -57,6 +57,8 @@ export class PartitionRecut {
   hasCovered(start: number, losses: readonly Loss[]): boolean {
     // No change has reached it, so there is nothing to report either.
     if (start < this.#changedFrom && this.hasLoss(start, losses)) return false;
+    // A late row may have joined it to a remnant, which is not stored. Its rows would then be in no result.
+    if (this.#isWithinRemnant(start)) return false;
     return this.#isInCut(start);
   }
 
@@ -67,6 +69,11 @@ export class PartitionRecut {
   /** The times that a stored window may span. */
   reachOf(start: number): WindowRange {
     return { from: start, end: this.#starts.after(start) };
+  }
+
+  #isWithinRemnant(time: number): boolean {
+    for (const [start, end] of this.#remnants) if (start < time && time <= end) return true;
+    return false;
   }
 
   #isInCut(start: number): boolean {

@@ -239,6 +239,19 @@ test('sessions outlast their deleted and dropped rows, until they are recalculat
   expect(await lines('select * from r')).toEqual(['#0 1 2', '#0 3 1', '#24 3 1', '#40 2 1']);
 });
 
+test('a session stays if a late row joins it to one that has lost rows', async () => {
+  const { apply, lines } = await open();
+  await apply(
+    'create stream s into r as select count(*) from m partition by tbname session(ts, 5s)',
+    'insert into a (ts, v) values (#0, 1) (#3, 1) (#10, 1) (#13, 1) (#40, 1)',
+  );
+  await apply('delete from a where ts < #2');
+  await apply('insert into a (ts, v) values (#7, 1)');
+  expect(await lines('select * from r')).toEqual(['#0 2 1', '#10 2 1', '#40 1 1']);
+  await apply('recalculate stream s from #0');
+  expect(await lines('select * from r')).toEqual(['#3 4 1', '#40 1 1']);
+});
+
 test('what needs more than release 0.4.0 is refused, with its cause', async () => {
   const { server } = await open({ sqlDialect: 3, maxFeatureLevel: 37 });
   for (const clauses of [
