@@ -239,6 +239,19 @@ test('sessions outlast their deleted and dropped rows, until they are recalculat
   expect(await lines('select * from r')).toEqual(['#0 1 2', '#0 3 1', '#24 3 1', '#40 2 1']);
 });
 
+test('a window that is emptied while its table is dropped loses its result at the undrop', async () => {
+  const { apply, lines } = await open();
+  await apply(
+    'create stream s into r as select count(*) from m partition by tbname interval(10s)',
+    'insert into a (ts, v) values (#0, 1) (#10, 1) (#20, 1)',
+  );
+  await apply('drop table a');
+  await apply('delete from m where ts = #10');
+  expect(await lines('select * from r')).toEqual(['#0 1 1', '#10 1 1', '#20 1 1']);
+  await apply('undrop table a');
+  expect(await lines('select * from r')).toEqual(['#0 1 1', '#20 1 1']);
+});
+
 test('a session stays if a late row joins it to one that has lost rows', async () => {
   const { apply, lines } = await open();
   await apply(

@@ -160,13 +160,15 @@ export function undropLossRecords(
   const isBack = (loss: SourceLoss): boolean =>
     loss.dropId === dropId && (newName === name || loss.table !== WHOLE_SOURCE);
   const isRenamed = newName !== name && levelInForce(stateOf(context)) >= Level.resultOwners;
+  const mayRecalculate = levelInForce(stateOf(context)) >= Level.undoneLosses;
   const records: SdbRecord[] = [];
   for (const { name: db, streams } of stateOf(context).dbs.values())
     for (const { uid, source } of streams.values()) {
       if (source === undefined || !source.losses.some(isBack)) continue;
-      // The feed tells of the table's own rows, and all are back at once.
-      const renamed = isRenamed ? source.losses.filter(isBack) : [];
-      const after = withLossesEnded(context, source, isBack, { outdated: renamed, renamed });
+      // The feed tells of the rows that are back, but not of the windows that a delete has emptied meanwhile.
+      const outdated = mayRecalculate ? source.losses.filter(isBack) : [];
+      const renamed = isRenamed ? outdated : [];
+      const after = withLossesEnded(context, source, isBack, { outdated, renamed });
       records.push({ kind: 'setStreamSource', db, uid, source: after });
     }
   return records;
