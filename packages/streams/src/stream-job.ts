@@ -73,6 +73,8 @@ export class StreamJob {
   #lateAt = -Infinity;
   #tagsAt = -Infinity;
   #saveAt = -Infinity;
+  /** The duration of the last comparison of tags. */
+  #tagsTookMs = 0;
   /** The stored time of the last new tag value that the user was told of. */
   #movedAt = -Infinity;
   /** Windows that an earlier run may have left incomplete; undefined once they are in a backlog. */
@@ -175,7 +177,13 @@ export class StreamJob {
     const began = clock.monotonic();
     if (began >= this.#tagsAt) {
       this.#state.tags = await this.#state.query.copyTags(slice);
-      const pause = Math.min(TAG_PAUSE_FACTOR * (clock.monotonic() - began), TAG_PAUSE_MAX_MS);
+      const tookMs = clock.monotonic() - began;
+      // One slow comparison has usually waited for a failover, and says nothing of the tables' number.
+      const pause = Math.min(
+        TAG_PAUSE_FACTOR * Math.min(tookMs, this.#tagsTookMs),
+        TAG_PAUSE_MAX_MS,
+      );
+      this.#tagsTookMs = tookMs;
       this.#tagsAt = began + Math.max(POLL_MS, pause);
     }
     if (began < this.#lateAt || this.#backlog?.state === 'computing') return;
