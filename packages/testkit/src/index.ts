@@ -1,4 +1,4 @@
-export { MemoryFileSystem } from './fs/memory-file-system.ts';
+export { MemoryFileSystem, type CrashOptions } from './fs/memory-file-system.ts';
 export { CrashError, FaultyFileSystem } from './fs/faulty-file-system.ts';
 export type { Fault, FileOperation } from './fs/faulty-file-system.ts';
 export { SlowDisk, type SlowDiskOptions } from './fs/slow-disk.ts';
@@ -6,8 +6,8 @@ export { runScript } from './datadriven.ts';
 export type { ScriptCommand } from './datadriven.ts';
 export { pageDump } from './page-dump.ts';
 export { assertNothingOpen } from './leaks.ts';
-export { useRealHashes } from './cheap-hashes.ts';
-export { closeAfterFile } from './leftovers.ts';
+export { useCheapHashes, useRealHashes } from './cheap-hashes.ts';
+export { closeAfterFile, closeLeftovers } from './leftovers.ts';
 export { temporaryFolder } from './temporary-folder.ts';
 export { FastClock } from './clocks/fast-clock.ts';
 export { ManualClock } from './clocks/manual-clock.ts';

@@ -64,7 +64,9 @@ test('imports between packages go to a lower layer, through its index', () => {
     for (const name of file.imports) {
       const target = /^@tdnode\/([^/]+)(\/.*)?$/.exec(name);
       if (target === null) continue;
-      if (target[2] !== undefined) wrong.push(`${file.path}: ${name} bypasses the index`);
+      // The simulation must start before the index loads any package.
+      const isEntry = target[2] === undefined || name === '@tdnode/testkit/simulation';
+      if (!isEntry) wrong.push(`${file.path}: ${name} bypasses the index`);
       const isDown = LAYERS[target[1]!]! < LAYERS[file.package]!;
       const isTestTool = target[1] === 'testkit' || target[1] === 'testcluster';
       const isAllowed = isTestTool ? isForTests(file) : isDown || file.isTest;
