@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { Passage } from './passage.ts';
 
 const LOOPBACK = '127.0.0.1';
 
@@ -11,6 +12,9 @@ export class Cable {
   to: number | undefined;
   /** Each connection breaks after this many POST requests. */
   requestLimit = Infinity;
+  /** The ways to the far end, and back. */
+  readonly out = new Passage();
+  readonly back = new Passage();
   #isCut = false;
   readonly #sockets = new Set<Socket>();
   readonly #server = createServer((near) => this.#forward(near));
@@ -48,14 +52,15 @@ export class Cable {
       if (data.includes('POST /') && ++requests > this.requestLimit)
         near.destroy(new Error('weak link'));
     });
-    this.#join(near, far);
-    this.#join(far, near);
+    this.#join(near, far, this.out);
+    this.#join(far, near, this.back);
   }
 
-  #join(one: Socket, other: Socket): void {
+  #join(one: Socket, other: Socket, passage: Passage): void {
     this.#sockets.add(one.setNoDelay());
-    one.on('data', (data) => (this.bytes += data.length)).pipe(other);
-    one.on('error', () => other.destroy());
+    one.on('data', (data) => (this.bytes += data.length));
+    one.pipe(passage.newStream()).pipe(other);
+    one.on('error', () => passage.send(() => other.destroy()));
     one.on('close', () => this.#sockets.delete(one));
   }
 }

@@ -16,6 +16,7 @@ import { TestRunner, expect, onTestFailed, onTestFinished } from 'vitest';
 import { watchForBugs } from './bug-watch.ts';
 import { LocalDnode } from './local-dnode.ts';
 import { Network } from './network.ts';
+import type { LinkState } from './passage.ts';
 import { passTime } from './passing-time.ts';
 
 const PRINTED_LINES = 25;
@@ -32,6 +33,8 @@ export interface ClusterOptions {
   readonly clock?: TestClock;
   /** Small segments let a few rows outgrow the retained WAL. Default: those of `taosd`. */
   readonly walSegmentBytes?: number;
+  /** Whether syncs and uncached reads end in the background, as in `taosd`. Default: all are done at once. */
+  readonly hasSlowDisks?: boolean;
 }
 
 /** A disk from an earlier dnode, and the port that it had. */
@@ -46,6 +49,7 @@ export class LocalCluster {
   readonly clock: TestClock;
   readonly #settings: Settings;
   readonly #walSegmentBytes: number | undefined;
+  readonly #hasSlowDisks: boolean;
   readonly #network = new Network();
   readonly #ports: PortBlock[] = [];
   readonly #endBugWatch = watchForBugs();
@@ -56,6 +60,7 @@ export class LocalCluster {
   constructor(options: Omit<ClusterOptions, 'dnodes'> = {}) {
     const { level, settings, clock = new FastClock() } = options;
     this.#walSegmentBytes = options.walSegmentBytes;
+    this.#hasSlowDisks = options.hasSlowDisks ?? false;
     this.clock = clock;
     this.#settings = { ...(level !== undefined && { maxFeatureLevel: level }), ...settings };
   }
@@ -79,6 +84,7 @@ export class LocalCluster {
       clock: this.clock,
       network: this.#network,
       walSegmentBytes: this.#walSegmentBytes,
+      hasSlowDisk: this.#hasSlowDisks,
       fs: disk?.fs,
     };
     const dnode = new LocalDnode({ ...firstEp, ...this.#settings, ...settings }, parts);
@@ -122,6 +128,11 @@ export class LocalCluster {
 
   heal(a: LocalDnode, b: LocalDnode): void {
     this.#network.setCut(a.port, b.port, false);
+  }
+
+  /** Silences, delays or restores the packets in one direction. Unlike `cut`, it tells neither end. */
+  setLink(from: LocalDnode, to: LocalDnode, state: LinkState): void {
+    this.#network.setLink(from.port, to.port, state);
   }
 
   /** The end of each dnode's log. */

@@ -5,6 +5,8 @@ export class DnodeClock implements Clock {
   readonly #clock: Clock;
   readonly #timers = new Set<Timer>();
   #hasEnded = false;
+  /** While the server is paused: the tasks that have become due. */
+  #overdue: Set<() => void> | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -19,23 +21,42 @@ export class DnodeClock implements Clock {
   }
 
   after(ms: number, task: () => void): Timer {
+    const run = (): void => {
+      timer.cancel();
+      task();
+    };
     const timer = this.#own(
-      this.#clock.after(ms, () => {
-        timer.cancel();
-        task();
-      }),
+      this.#clock.after(ms, () => this.#runUnlessPaused(run)),
+      run,
     );
     return timer;
   }
 
   every(ms: number, task: () => void): Timer {
-    return this.#own(this.#clock.every(ms, task));
+    const run = (): void => task();
+    return this.#own(
+      this.#clock.every(ms, () => this.#runUnlessPaused(run)),
+      run,
+    );
   }
 
   async sleep(ms: number, signal?: AbortSignal): Promise<void> {
     await this.#clock.sleep(ms, signal);
+    if (this.#overdue !== undefined)
+      await new Promise<void>((resume) => this.#overdue!.add(resume));
     // A loop that retries must not outlive its server.
     if (this.#hasEnded) await new Promise(() => {});
+  }
+
+  /** No timer runs and no sleep ends until `resume`. */
+  pause(): void {
+    this.#overdue ??= new Set();
+  }
+
+  resume(): void {
+    // It stays in place meanwhile, so that a task can still cancel a later one.
+    for (const task of this.#overdue ?? []) task();
+    this.#overdue = undefined;
   }
 
   /** No timer runs and no sleep ends after this. */
@@ -44,13 +65,19 @@ export class DnodeClock implements Clock {
     for (const timer of this.#timers) timer.cancel();
   }
 
-  #own(timer: Timer): Timer {
+  #runUnlessPaused(task: () => void): void {
+    if (this.#overdue === undefined) task();
+    else this.#overdue.add(task);
+  }
+
+  #own(timer: Timer, task: () => void): Timer {
     if (this.#hasEnded) timer.cancel();
     else this.#timers.add(timer);
     return {
       cancel: () => {
         timer.cancel();
         this.#timers.delete(timer);
+        this.#overdue?.delete(task);
       },
     };
   }

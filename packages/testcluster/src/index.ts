@@ -14,3 +14,5 @@ export { waitForLog } from './wait-for-log.ts';
 export { ManualRest } from './manual-rest.ts';
 export { SqlScript } from './sql-script.ts';
 export { moment } from './moment.ts';
+export { SOUND_LINK, type LinkState } from './passage.ts';
+export type { Settings } from '@tdnode/launch';

@@ -9,7 +9,13 @@ import {
 import { Coordinator, type CoordinatorOptions } from '@tdnode/coordinator';
 import { PortOffset, configText, type Settings } from '@tdnode/launch';
 import { openServer, startupMessage, type Core, type Server } from '@tdnode/server';
-import { MemoryFileSystem, ServerClient, until } from '@tdnode/testkit';
+import {
+  MemoryFileSystem,
+  ServerClient,
+  SlowDisk,
+  until,
+  type CrashOptions,
+} from '@tdnode/testkit';
 import { ClientSockets } from './client-sockets.ts';
 import { DnodeClock } from './dnode-clock.ts';
 import { localPlatform } from './local-platform.ts';
@@ -23,6 +29,7 @@ interface Run {
   readonly server: Server;
   readonly clock: DnodeClock;
   readonly sockets: ClientSockets;
+  readonly disk: SlowDisk<MemoryFileSystem> | undefined;
 }
 
 /** The parts that a dnode gets from its cluster. */
@@ -31,6 +38,7 @@ export interface DnodeParts {
   readonly clock: Clock;
   readonly network: Network;
   readonly walSegmentBytes: number | undefined;
+  readonly hasSlowDisk: boolean;
   readonly fs?: MemoryFileSystem | undefined;
 }
 
@@ -40,6 +48,9 @@ export class LocalDnode extends ServerClient {
   readonly clock: Clock;
   /** The disk of the next start. A kill replaces it with a copy. */
   fs: MemoryFileSystem;
+  /** How long a background sync takes, if the cluster `hasSlowDisks`. */
+  syncMs = 0;
+  readonly #hasSlowDisk: boolean;
   readonly #network: Network;
   readonly #walSegmentBytes: number | undefined;
   #settings: Settings;
@@ -47,11 +58,13 @@ export class LocalDnode extends ServerClient {
   #ending: Promise<void> = Promise.resolve();
 
   /** `settings` are lines of taos.cfg. */
-  constructor(settings: Settings, { port, clock, network, walSegmentBytes, fs }: DnodeParts) {
+  constructor(settings: Settings, parts: DnodeParts) {
+    const { port, clock, network, walSegmentBytes, fs } = parts;
     super(port);
     this.log = new MemoryLog(clock);
     this.clock = clock;
     this.fs = fs ?? new MemoryFileSystem();
+    this.#hasSlowDisk = parts.hasSlowDisk;
     this.#network = network;
     this.#walSegmentBytes = walSegmentBytes;
     this.#settings = settings;
@@ -90,8 +103,9 @@ export class LocalDnode extends ServerClient {
     const clock = new DnodeClock(this.clock);
     const sockets = new ClientSockets(Object.values(PortOffset).map((one) => this.port + one));
     this.#network.setUnplugged(this.port, false);
+    const disk = this.#hasSlowDisk ? this.#openSlowDisk() : undefined;
     const platform = localPlatform(config, {
-      fs: this.fs,
+      fs: disk?.fs ?? this.fs,
       clock,
       log: this.log,
       remotes: new ReloadableRemotes(config),
@@ -100,7 +114,7 @@ export class LocalDnode extends ServerClient {
       walSegmentBytes: this.#walSegmentBytes,
     });
     try {
-      this.#run = { server: await openServer(config, platform), clock, sockets };
+      this.#run = { server: await openServer(config, platform), clock, sockets, disk };
     } catch (error) {
       clock.end();
       sockets.close();
@@ -126,14 +140,31 @@ export class LocalDnode extends ServerClient {
   /**
    * Stops as at SIGKILL: the next start finds the files as they are now, and no client or dnode hears
    * of this server again. Its shutdown then only frees the ports, on a disk that is thrown away.
+   * Other `losses` make it a power failure.
    */
-  kill(): Promise<void> {
+  kill(losses: CrashOptions = { data: 'keep', names: 'keep' }): Promise<void> {
     if (this.#run !== undefined) {
-      this.fs = this.fs.crash({ data: 'keep', names: 'keep' });
+      this.fs = this.fs.crash(losses);
       this.#network.setUnplugged(this.port, true);
       this.#run.sockets.reset();
     }
     return this.stop();
+  }
+
+  /** Stops the server's timers, or lets them run again. `LocalCluster.setLink` can hold its packets too. */
+  setPaused(isPaused: boolean): void {
+    if (isPaused) this.#run?.clock.pause();
+    else this.#run?.clock.resume();
+  }
+
+  /** Empties the system's cache of files, if the cluster `hasSlowDisks`. */
+  evictFiles(): void {
+    this.#run?.disk?.evictAll();
+  }
+
+  #openSlowDisk(): SlowDisk<MemoryFileSystem> {
+    this.fs.later = (work) => void this.clock.after(this.syncMs, work);
+    return new SlowDisk(this.fs, { isAutomatic: true });
   }
 
   async #stopWhenTold(run: Run): Promise<void> {

@@ -1,6 +1,7 @@
 import { PortOffset } from '@tdnode/launch';
 import type { Route } from '@tdnode/rpc';
 import { Cable } from './cable.ts';
+import type { LinkState } from './passage.ts';
 
 /** The ports on which dnodes call each other. */
 const OFFSETS = [PortOffset.rpc, PortOffset.replication];
@@ -48,6 +49,14 @@ export class Network {
       if (isCut) this.#cuts.add(key);
       else this.#cuts.delete(key);
     this.#apply();
+  }
+
+  /** Silences, delays or restores the packets from one host to another, whichever of them has connected. */
+  setLink(from: number, to: number, state: LinkState): void {
+    for (const link of this.#links) {
+      if (link.from === from && link.to === to) link.cable.out.state = state;
+      if (link.from === to && link.to === from) link.cable.back.state = state;
+    }
   }
 
   /** Cuts all links of a host, or restores those that `setCut` has left. */
