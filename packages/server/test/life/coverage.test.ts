@@ -2,8 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { parseStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
-import type { EventName } from './events/all.ts';
-import { play } from './play.ts';
+import { EVENTS, type EventName } from './events/all.ts';
+import { COVERING_SEEDS, historyOf } from './history.ts';
+import { OBSERVERS } from './observers/all.ts';
+import { playSimulated } from './play-simulated.ts';
 import { RULES } from './rules.ts';
 
 const read = (path: string): string =>
@@ -15,7 +17,7 @@ const TOUR = words(`
   recreateRollup recalculate split move insertSelect update deleteRange updateTag purgeChange updateTag undo dropTable undropTable
   dropTable purgeTable restoreTable renameTable setTag flush compact compactVnodes trim alterUpdate
   check sync balance pausePipes alterRollup undropDatabase
-  createTable createTable dropTables
+  createTable createTable dropTables dropDnode
 `) as EventName[];
 
 /** These change no stored rows, tags or results. */
@@ -29,13 +31,14 @@ const HARMLESS = words(`
 `);
 
 /** These need a broker, a lost host, or a database without stored statements, and have their own tests. */
-const WITHOUT_EVENT = words('createSource dropDnode dropVgroup renameDatabase');
+const WITHOUT_EVENT = words('createSource dropVgroup renameDatabase');
 
 test('each kind of statement is played, or is listed here', async () => {
   const steps = TOUR.map((event, seed) => ({ event, seed }));
   const observers = ['rollup', 'slidingTotals', 'mirror', 'consumer'] as const;
-  const { script, failures } = await play({ seed: 1, isAged: false, update: 1, observers, steps });
-  expect(failures).toEqual([]);
+  const start = { seed: 1, dnodes: 4, isLevelHeld: false, isAged: false, update: 1 };
+  const { script, failure } = await playSimulated({ ...start, observers, steps });
+  expect(failure).toBeUndefined();
   const played = script
     .filter((line) => !line.startsWith('--'))
     .map((line) => parseStatement(line, { dialect: 3 }).kind);
@@ -43,6 +46,14 @@ test('each kind of statement is played, or is listed here', async () => {
   const cases = read('packages/sql/src/access/accesses-of.ts').matchAll(/case '(\w+)'/gu);
   const kinds = Array.from(cases, ([, kind]) => kind!);
   expect([...new Set(played), ...HARMLESS, ...WITHOUT_EVENT].sort()).toEqual(kinds.sort());
+});
+
+test("CI's seeds together have every event and every observer", () => {
+  const histories = Array.from({ length: COVERING_SEEDS }, (_, seed) => historyOf(seed));
+  const events = histories.flatMap(({ steps }) => steps.map(({ event }) => event));
+  expect(new Set(events)).toEqual(new Set(Object.keys(EVENTS)));
+  const observers = histories.flatMap((history) => history.observers);
+  expect(new Set(observers)).toEqual(new Set(Object.keys(OBSERVERS)));
 });
 
 test.each(Object.entries(RULES))('the manual states %s', (_name, { manual: [page, quote] }) => {

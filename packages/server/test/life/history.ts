@@ -1,10 +1,16 @@
 /** Makes a history from a seed. Pure. */
 import { Dice } from '@tdnode/testkit';
-import { EVENTS, type EventName } from './events/all.ts';
+import { CHANGES_UNDER_FAULTS, EVENTS, type EventName } from './events/all.ts';
+import { FAULTS } from './events/faults.ts';
 import { OBSERVERS, type ObserverName } from './observers/all.ts';
+import { QUERIES } from './observers/queries.ts';
 import { STREAMS_BY_TABLE } from './observers/streams.ts';
+import { MAX_DNODES, MIN_DNODES, type Start } from './world.ts';
 
-const STEPS = 40;
+/** So many consecutive seeds together have every event and every observer. */
+export const COVERING_SEEDS = 4;
+/** The steps that a history has besides one for each of its own share of the events. */
+const RANDOM_STEPS = 14;
 
 export interface Step {
   readonly event: EventName;
@@ -12,37 +18,73 @@ export interface Step {
   readonly seed: number;
 }
 
-export interface History {
+export interface History extends Start {
   readonly seed: number;
   /** The WAL is trimmed and a vgroup is split before the observers come. */
   readonly isAged: boolean;
-  readonly update: number;
   readonly observers: readonly ObserverName[];
   readonly steps: readonly Step[];
 }
 
 const namesOf = <T extends object>(table: T) => Object.keys(table) as (keyof T)[];
 
-/** Few kinds of events meet each other more often than all would, so each seed has about half. */
+const EVENTS_BUT_RENAME = namesOf(EVENTS).filter((name) => name !== 'renameTable');
+
+/** Deals the names to the first `hands` of a group of covering seeds, anew for each group. Returns those of one seed. */
+function shareOf<Name>(names: readonly Name[], seed: number, hands = COVERING_SEEDS): Name[] {
+  const dealt = new Dice(Math.floor(seed / COVERING_SEEDS)).shuffled(names);
+  return dealt.filter((_, at) => at % hands === seed % COVERING_SEEDS);
+}
+
+/** The server refuses to rename a table that has its own result table. So only the last seed of a group renames, and it has no such streams. */
+function ownEventsOf(seed: number): EventName[] {
+  const own = shareOf(EVENTS_BUT_RENAME, seed);
+  return seed % COVERING_SEEDS === COVERING_SEEDS - 1 ? [...own, 'renameTable'] : own;
+}
+
+function observersOf(seed: number): ObserverName[] {
+  const others = namesOf(OBSERVERS).filter(
+    (name) => !(name in QUERIES || name in STREAMS_BY_TABLE),
+  );
+  const byTable = shareOf(namesOf(STREAMS_BY_TABLE), seed, COVERING_SEEDS - 1);
+  return [...namesOf(QUERIES), ...byTable, ...shareOf(others, seed)];
+}
+
+/** Few kinds of events meet each other more often than all would, so each seed has only some. */
 export function historyOf(seed: number): History {
   const dice = new Dice(seed);
-  const chosen = new Set([...dice.subset(namesOf(EVENTS)), ...namesOf(OBSERVERS)]);
-  chosen.add('insert');
-  // Many events matter most when they are undone.
-  if (dice.oneIn(2)) chosen.add('undo');
-  // The server refuses to rename a table that has its own result table.
-  if (chosen.has('renameTable') && dice.oneIn(2))
-    for (const name of namesOf(STREAMS_BY_TABLE)) chosen.delete(name);
-  else chosen.delete('renameTable');
-  const events = namesOf(EVENTS)
-    .filter((event) => chosen.has(event))
-    .map((event) => ({ event, weight: EVENTS[event].weight }));
-  const nextStep = (): Step => ({ event: dice.weighted(events).event, seed: dice.below(2 ** 31) });
+  const events = eventsOf(ownEventsOf(seed), dice);
+  const observers = new Set(observersOf(seed));
+  const fewest = events.includes('dropDnode') ? MIN_DNODES + 1 : MIN_DNODES;
+  const most = events.includes('joinDnode') ? MAX_DNODES - 1 : MAX_DNODES;
   return {
     seed,
+    dnodes: fewest + dice.below(most - fewest + 1),
+    isLevelHeld: events.includes('raiseLevel'),
     isAged: seed % 2 === 0,
     update: seed % 3,
-    observers: namesOf(OBSERVERS).filter((name) => chosen.has(name)),
-    steps: Array.from({ length: STEPS }, nextStep),
+    observers: namesOf(OBSERVERS).filter((name) => observers.has(name)),
+    steps: events.map((event) => ({ event, seed: dice.below(2 ** 31) })),
   };
+}
+
+/** Each of a seed's own events once, among others. Each fault is followed by a change, which overlaps it. */
+function eventsOf(own: readonly EventName[], dice: Dice): EventName[] {
+  const others = dice.subset(dice.subset(EVENTS_BUT_RENAME));
+  // Many events matter most when they are undone.
+  const kinds = new Set<EventName>([
+    ...own,
+    ...others,
+    'insert',
+    'undo',
+    dice.pick(namesOf(FAULTS))!,
+  ]);
+  const weighted = [...kinds].map((event) => ({ event, weight: EVENTS[event].weight }));
+  const changes = weighted.filter(({ event }) => event in CHANGES_UNDER_FAULTS);
+  const drawn = Array.from({ length: RANDOM_STEPS }, () => dice.weighted(weighted).event);
+  return dice
+    .shuffled([...own, ...drawn])
+    .flatMap((event) =>
+      'isFault' in EVENTS[event] ? [event, dice.weighted(changes).event] : event,
+    );
 }

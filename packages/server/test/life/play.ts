@@ -1,40 +1,41 @@
-/** Plays a history on a new cluster. */
-import { setImmediate } from 'node:timers/promises';
-import { Dice } from '@tdnode/testkit';
-import { CHANGES, EVENTS, type EventName } from './events/all.ts';
+/** Plays a history on a new cluster. The process must be simulated; see `main.ts`. */
+import { Dice, pause } from '@tdnode/testkit';
+import { CHANGES, CHANGES_UNDER_FAULTS, EVENTS, type EventName } from './events/all.ts';
 import { NAMES, SITES, type LifeEvent } from './events/event.ts';
+import { STATEMENTS } from './events/statements.ts';
 import { createTable } from './events/tables.ts';
 import { UPKEEP } from './events/upkeep.ts';
 import type { History, Step } from './history.ts';
 import { OBSERVERS, type ObserverName } from './observers/all.ts';
 import type { Check } from './observers/observer.ts';
 import { World } from './world.ts';
-import { STATEMENTS } from './events/statements.ts';
 
 const FIRST_TABLES = 3;
 const AGEING = ['flush', 'insert', 'flush', 'split', 'insert', 'flush'] as const;
 /** Enough for every observer to act on the last event, even if it was right without. */
 const FINAL_ROUNDS = 8;
-/** A change comes up to this many turns of the event loop after the upkeep that it overlaps. */
-const OVERLAP_TURNS = 60;
+/** A change begins up to one of these times after the event that it overlaps. A negative one puts the change first. */
+const OVERLAPS_MS = { upkeep: [2, 10, 50], fault: [-1, -3, -10, 100, 3000] };
+/** No history takes this long, unless a request hangs. */
+const MAX_MS = 3_600_000;
 
 export interface Failure {
   /** Undefined if an event has failed. */
   readonly observer: ObserverName | undefined;
-  readonly error: unknown;
+  readonly error: string;
   /** How many steps had begun. */
   readonly steps: number;
-  readonly script: readonly string[];
 }
 
 export interface Outcome {
   readonly script: readonly string[];
-  /** The first ends the history. An impatient play goes on with the other observers. */
-  readonly failures: readonly Failure[];
+  /** It has ended the history. */
+  readonly failure: Failure | undefined;
+  readonly logs: string;
 }
 
-export function play(history: History, { isImpatient = false } = {}): Promise<Outcome> {
-  return new Play(history, isImpatient).run();
+export function play(history: History): Promise<Outcome> {
+  return new Play(history).run();
 }
 
 const eventOf = (name: EventName): LifeEvent => EVENTS[name];
@@ -43,25 +44,34 @@ class Play {
   readonly #history: History;
   readonly #world: World;
   readonly #checks = new Map<ObserverName, Check>();
-  readonly #failures: Failure[] = [];
+  /** The observer that is being checked. */
+  #observer: ObserverName | undefined;
+  #failure: Failure | undefined;
   #steps = 0;
   #checkedLines = 0;
 
-  constructor(history: History, isImpatient: boolean) {
-    const dnodes = history.steps.some(({ event }) => eventOf(event).needsPeer) ? 2 : 1;
+  constructor(history: History) {
     this.#history = history;
-    this.#world = new World({ dnodes, update: history.update, isImpatient });
+    this.#world = new World(history);
   }
 
   async run(): Promise<Outcome> {
-    try {
-      await this.#begin();
-      await this.#playSteps();
-    } catch (error) {
-      this.#fail(undefined, error);
-    }
-    await this.#world.cluster.close().catch((error: unknown) => this.#fail(undefined, error));
-    return { script: this.#world.script, failures: this.#failures };
+    const { cluster, script } = this.#world;
+    const hang = pause(MAX_MS).then(() => Promise.reject(new Error('the history hangs')));
+    await Promise.race([this.#playAll(), hang]).catch((error: unknown) => this.#fail(error));
+    const logs = cluster.dnodes
+      .map(({ log }, i) => `==> dnode ${i + 1} <==\n${log.text}`)
+      .join('\n');
+    await cluster.close().catch((error: unknown) => this.#fail(error));
+    return { script, failure: this.#failure, logs };
+  }
+
+  async #playAll(): Promise<void> {
+    await this.#begin();
+    await this.#playSteps();
+    await this.#check();
+    for (let round = 0; round < FINAL_ROUNDS; round++) await this.#world.round();
+    await this.#check();
   }
 
   async #begin(): Promise<void> {
@@ -81,51 +91,55 @@ class Play {
     const { steps } = this.#history;
     while (this.#steps < steps.length) {
       const [step, next] = [steps[this.#steps]!, steps[this.#steps + 1]];
-      const overlaps =
-        eventOf(step.event).mayOverlap === true &&
-        next !== undefined &&
-        next.event in CHANGES &&
-        step.seed % 3 > 0;
+      const overlap = next && overlapOf(step, next);
       // These change no result, so they can strike while the observers are still behind.
-      const isSudden = !overlaps && (step.event in UPKEEP || step.event in STATEMENTS);
+      const isHarmless =
+        step.event in UPKEEP || step.event in STATEMENTS || eventOf(step.event).isFault;
+      const isSudden = overlap === undefined && isHarmless === true;
       if (world.script.length > this.#checkedLines && !isSudden) await this.#check();
-      if (this.#checks.size === 0 && this.#failures.length > 0) return;
       world.reference.written = [];
-      await (overlaps ? this.#playTogether(step, next) : this.#play(step));
+      world.chooseClient(new Dice(~step.seed));
+      this.#steps += overlap === undefined ? 1 : 2;
+      await (overlap === undefined ? this.#play(step) : this.#playTogether(step, next!, overlap));
     }
-    await this.#check();
-    for (let round = 0; round < FINAL_ROUNDS; round++) await world.round();
-    await this.#check();
   }
 
   async #play({ event, seed }: Step): Promise<void> {
-    this.#steps++;
     await EVENTS[event].play(this.#world, new Dice(seed));
   }
 
-  async #playTogether(upkeep: Step, change: Step): Promise<void> {
-    const delayed = async (): Promise<void> => {
-      for (let turn = change.seed % OVERLAP_TURNS; turn > 0; turn--) await setImmediate();
-      await this.#play(change);
+  async #playTogether(step: Step, change: Step, overlap: keyof typeof OVERLAPS_MS): Promise<void> {
+    const dice = new Dice(~change.seed);
+    const laterMs = (dice.pick(OVERLAPS_MS[overlap])! * dice.below(100)) / 100;
+    const playAfter = async (delayMs: number, delayed: Step): Promise<void> => {
+      if (delayMs > 0) await pause(delayMs);
+      await this.#play(delayed);
     };
     this.#world.note('the next two overlap');
-    await Promise.all([this.#play(upkeep), delayed()]);
+    this.#world.isUnderFault = overlap === 'fault';
+    await Promise.all([playAfter(-laterMs, step), playAfter(laterMs, change)]);
+    this.#world.isUnderFault = false;
   }
 
   async #check(): Promise<void> {
     this.#checkedLines = this.#world.script.length;
     for (const [name, check] of this.#checks) {
-      try {
-        await (OBSERVERS[name].lags ? this.#world.settle(check) : check());
-      } catch (error) {
-        this.#fail(name, error);
-        if (this.#world.options.isImpatient) this.#checks.delete(name);
-        else this.#checks.clear();
-      }
+      this.#observer = name;
+      await (OBSERVERS[name].lags ? this.#world.settle(check) : check());
     }
+    this.#observer = undefined;
   }
 
-  #fail(observer: ObserverName | undefined, error: unknown): void {
-    this.#failures.push({ observer, error, steps: this.#steps, script: [...this.#world.script] });
+  #fail(error: unknown): void {
+    const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    this.#failure ??= { observer: this.#observer, error: text, steps: this.#steps };
   }
+}
+
+/** Whether the second step is a change that comes while the first one runs. */
+function overlapOf(step: Step, next: Step): keyof typeof OVERLAPS_MS | undefined {
+  const { isFault, mayOverlap } = eventOf(step.event);
+  if (step.seed % 4 === 0) return undefined;
+  if (isFault === true && next.event in CHANGES_UNDER_FAULTS) return 'fault';
+  return mayOverlap === true && next.event in CHANGES ? 'upkeep' : undefined;
 }

@@ -78,7 +78,7 @@ export class Reference {
   now: number;
   /** The database's option. */
   update: number;
-  replicas = 1;
+  replicas = 3;
   wasRestored = false;
   /** Oldest first. */
   readonly tables: Table[] = [];

@@ -5,9 +5,11 @@ import { overlap, type Mark, type Reference, type Span } from './reference.ts';
  * What a stored result may be, from the strictest to the laxest:
  * - `kept`: what it was before the rule applied.
  * - `earlier`: missing, or any result that its select has had.
- * - `any`: anything.
+ * - `partial`: the same, or the result of a part of such a window.
+ *
+ * None allows every result, so each comparison can fail.
  */
-export const LICENCES = ['kept', 'earlier', 'any'] as const;
+export const LICENCES = ['kept', 'earlier', 'partial'] as const;
 export type Licence = (typeof LICENCES)[number];
 
 /** A window of one partition of a continuous query. */
@@ -61,12 +63,12 @@ export const RULES = {
   },
   lossesReachNeighbours: {
     manual: [STREAMS, 'a session, state or event window lasts until the next one'],
-    licence: ({ reach, marks }) => lossesIn(reach, marks).length > 0 && 'any',
+    licence: ({ reach, marks }) => lossesIn(reach, marks).length > 0 && 'partial',
   },
   expiryReachesNeighbours: {
     manual: [STREAMS, "If the window's first rows expire or are deleted"],
     licence: ({ reach, reference }) =>
-      reach !== undefined && reference.hasExpired && reach.from < reference.keptFrom && 'any',
+      reach !== undefined && reference.hasExpired && reach.from < reference.keptFrom && 'earlier',
   },
   intervalsKeepTheirPartition: {
     manual: [STREAMS, 'for its new partition in the'],
@@ -86,6 +88,10 @@ export const RULES = {
   failedWindowsWait: {
     manual: [STREAMS, 'only that window of that partition waits'],
     licence: ({ selectFails }) => selectFails && 'earlier',
+  },
+  changesNeedNoMnode: { manual: ['write/undo.md', 'that cannot be undone still runs'] },
+  statusShowsLastError: {
+    manual: ['reference/statuses.md', 'until the query moves or its dnode restarts'],
   },
   rollupsOutlastExpiry: { manual: ['automate/rollups.md', 'The rollup alone answers'] },
   copiesOutlastExpiry: { manual: ['automate/pipes.md', 'remove nothing at the target'] },

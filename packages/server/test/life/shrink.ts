@@ -1,19 +1,20 @@
 import type { History } from './history.ts';
-import { play, type Failure } from './play.ts';
+import { playSimulated, type SimulatedOutcome } from './play-simulated.ts';
 
 /** Leaves out observers, the ageing and ever fewer steps, as long as the same observer still fails. */
-export async function shrink(history: History, failure: Failure): Promise<Failure> {
-  const { observer } = failure;
-  let shortest = { ...history, steps: history.steps.slice(0, failure.steps) };
-  let last = failure;
+export async function shrink(
+  history: History,
+  failed: SimulatedOutcome,
+): Promise<SimulatedOutcome> {
+  const { observer, steps } = failed.failure!;
+  let shortest = { ...history, steps: history.steps.slice(0, steps) };
+  let last = failed;
   const attempt = async (change: Partial<History>): Promise<void> => {
     const shorter = { ...shortest, ...change };
-    const found = (await play(shorter, { isImpatient: true })).failures.find(
-      (one) => one.observer === observer,
-    );
-    if (found === undefined) return;
-    shortest = { ...shorter, steps: shorter.steps.slice(0, found.steps) };
-    last = found;
+    const outcome = await playSimulated(shorter);
+    if (outcome.failure === undefined || outcome.failure.observer !== observer) return;
+    shortest = { ...shorter, steps: shorter.steps.slice(0, outcome.failure.steps) };
+    last = outcome;
   };
   await attempt({ observers: observer === undefined ? [] : [observer] });
   if (history.isAged) await attempt({ isAged: false });

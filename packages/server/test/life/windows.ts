@@ -43,6 +43,13 @@ function windowOf(rows: readonly Row[]): Window {
   return { from: rows[0]!.ts, to: rows.at(-1)!.ts, rows };
 }
 
+/** Every stretch of a window's consecutive rows. */
+export function partsOf({ rows }: Window): Window[] {
+  return rows.flatMap((_first, from) =>
+    rows.slice(from).map((_last, count) => windowOf(rows.slice(from, from + count + 1))),
+  );
+}
+
 /** The nearest rows on both sides of a span. */
 export function neighboursOf({ from, to }: Span, all: readonly Row[]) {
   return { before: all.findLast(({ ts }) => ts < from), after: all.find(({ ts }) => ts > to) };

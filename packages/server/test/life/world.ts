@@ -1,63 +1,91 @@
-import { LocalCluster, type LocalDnode } from '@tdnode/testcluster';
-import { FastClock, NO_FAILOVER, until, type SqlResponse } from '@tdnode/testkit';
+import { BUILD_LEVEL } from '@tdnode/contracts';
+import { LocalCluster, type LocalDnode, type Settings } from '@tdnode/testcluster';
+import { FastClock, pause, type Dice, type SqlResponse } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { withBackups } from '../../../pipes/test/pair.ts';
+import { expectUnchanged, type Rows } from './contents.ts';
 import { DAY, KEEP_DAYS, Reference, TIME_OF_DAY, type Effect } from './reference.ts';
 
-/** Far below the election timeout. */
+export const MIN_DNODES = 3;
+export const MAX_DNODES = 5;
+const MNODES = 3;
 const ROUND_MS = 2600;
-/** A stream needs about five. Further ones would only time out the requests that are under way. */
-const ROUNDS_MAX = 40;
+/** After a fault has ended, the cluster and each observer must catch up within this time. */
+const CATCH_UP_MS = 60_000;
 /** Longer than any history. */
 const GRACE_SECONDS = (300 * DAY) / 1000;
 const WAL_SEGMENT_BYTES = 4096;
+const SYNC_MS = 1;
+/** With these settings, no fault may lose an acknowledged write. */
+const DURABLE = { numOfMnodes: MNODES, replica: 3, quorum: 2, walLevel: 2, fsync: 0 };
 export const ROOT = 'root:taosdata';
 
-export type Rows = NonNullable<SqlResponse['data']>;
-
-export interface WorldOptions {
+/** How a cluster begins. */
+export interface Start {
   readonly dnodes: number;
+  /** Whether it is at the feature level before this build's. */
+  readonly isLevelHeld: boolean;
   /** The database's option. */
   readonly update: number;
-  /** Whether a wait fails after its rounds, although a busy machine may only need more time. */
-  readonly isImpatient: boolean;
 }
 
 /** A cluster, its reference, and the script of what was done to both. */
 export class World {
-  readonly options: WorldOptions;
   readonly cluster: LocalCluster;
   readonly reference: Reference;
   readonly script: string[] = [];
+  /** The members of the cluster, running or not. */
+  dnodes: LocalDnode[] = [];
+  isLevelHeld: boolean;
+  /** Whether a fault overlaps the current change. That must then be atomic, so it names one table. */
+  isUnderFault = false;
+  /** Whether continuous queries may have failed or moved for another reason than their rows. */
+  wasDisturbed = false;
+  readonly #start: Start;
+  #client: LocalDnode | undefined;
+  /** While there is a fault: resolves when the cluster serves again. */
+  #recovery: Promise<void> | undefined;
+  #faults = 0;
+  #addedSettings: Settings = {};
   #lastChangeId = 0;
 
-  constructor(options: WorldOptions) {
-    const clock = new FastClock();
-    const start = Math.ceil(clock.now() / DAY) * DAY + TIME_OF_DAY;
-    clock.advance(start - clock.now());
+  constructor(start: Start) {
+    // The process's own time is simulated, so this clock only adds the days that pass.
+    const clock = new FastClock({ idleSpeed: 1 });
+    const now = Math.ceil(clock.now() / DAY) * DAY + TIME_OF_DAY;
+    clock.advance(now - clock.now());
     const settings = {
-      ...NO_FAILOVER,
       ...withBackups(),
-      numOfMnodes: 1,
+      ...DURABLE,
       balance: 0,
       splitGrace: 1,
       dropGrace: GRACE_SECONDS,
+      offlineThreshold: GRACE_SECONDS,
       maxFirstStreamCompDelay: 1000,
     };
-    this.options = options;
-    this.reference = new Reference(start, options.update);
-    this.cluster = new LocalCluster({ clock, settings, walSegmentBytes: WAL_SEGMENT_BYTES });
+    const disks = { walSegmentBytes: WAL_SEGMENT_BYTES, hasSlowDisks: true };
+    this.#start = start;
+    this.isLevelHeld = start.isLevelHeld;
+    this.reference = new Reference(now, start.update);
+    this.cluster = new LocalCluster({ clock, settings, ...disks });
   }
 
+  /** The dnode that gets the requests. */
   get dnode(): LocalDnode {
-    return this.cluster.first;
+    return this.#client ?? this.cluster.first;
+  }
+
+  chooseClient(dice: Dice): void {
+    this.#client = dice.pick(this.dnodes);
   }
 
   /** Results go to the database `r`, so that pipes and backups have only the source. */
   async open(): Promise<void> {
-    const { dnodes, update } = this.options;
-    for (let i = 0; i < dnodes; i++) await this.cluster.join();
-    this.note(`${dnodes} dnodes at ${literal(this.reference.now)}`);
+    const { dnodes, update } = this.#start;
+    this.note(`the cluster begins at ${literal(this.reference.now)}`);
+    await this.join(this.isLevelHeld ? { maxFeatureLevel: BUILD_LEVEL - 1 } : {});
+    while (this.dnodes.length < dnodes) await this.join();
+    await this.settle(() => this.expectMnodes());
     await this.run(
       `create database d days 1 update ${update} wal_retention_period ${GRACE_SECONDS}`,
     );
@@ -67,33 +95,132 @@ export class World {
     );
   }
 
+  async join(settings: Settings = {}): Promise<void> {
+    this.note(`dnode ${this.cluster.dnodes.length + 1} joins`);
+    const dnode = await this.cluster.join({ ...this.#addedSettings, ...settings });
+    dnode.syncMs = SYNC_MS;
+    this.dnodes.push(dnode);
+  }
+
+  /** Adds lines to the taos.cfg of all dnodes, also of those that join later. */
+  configure(settings: Settings): void {
+    this.#addedSettings = { ...this.#addedSettings, ...settings };
+    for (const dnode of this.dnodes) {
+      dnode.change(settings);
+      dnode.reload();
+    }
+  }
+
+  /** Sends no more requests to a dnode, and no more faults. */
+  leave(dnode: LocalDnode): void {
+    this.dnodes = this.dnodes.filter((other) => other !== dnode);
+    if (this.#client === dnode) this.#client = undefined;
+  }
+
+  /** Takes effect at the first dnode's next start. */
+  releaseLevel(): void {
+    this.cluster.first.change({ maxFeatureLevel: BUILD_LEVEL });
+    this.isLevelHeld = false;
+  }
+
+  async expectMnodes(): Promise<void> {
+    const roles = (await this.list('show mnodes')).map(({ role }) => role);
+    expect(roles.sort(), 'the mnodes').toEqual(['master', 'slave', 'slave']);
+  }
+
+  nameOf(dnodes: readonly LocalDnode[]): string {
+    return `dnode ${dnodes.map((dnode) => this.cluster.dnodes.indexOf(dnode) + 1).join(' and ')}`;
+  }
+
+  /** Requests may fail until `fault` has resolved, which it does once the cluster serves again. */
+  async duringFault(fault: () => Promise<void>): Promise<void> {
+    this.#faults++;
+    this.wasDisturbed = true;
+    this.#recovery = fault();
+    await this.#recovery;
+    this.#recovery = undefined;
+  }
+
   /** Adds what is no SQL to the script. */
   note(text: string): void {
     this.script.push(`-- ${text}`);
   }
 
-  /** Runs a statement of the script. */
-  run(text: string): Promise<Rows> {
+  /** Runs a statement of the script. When this resolves, it has taken effect once. */
+  async run(text: string): Promise<Rows> {
     this.script.push(`${text};`);
-    return this.read(text);
+    const response = await this.once(() => this.#send(text, ROOT));
+    return response?.data ?? [];
   }
 
-  /** Like `run`, but returns the warning, or ''. */
+  /**
+   * Sends a request that changes something. If a fault makes it fail, it may have taken effect or
+   * not. So it is sent again only if the cluster still equals the reference after the fault. The
+   * caller then changes the reference, and the next check accepts nothing but the whole effect.
+   */
+  async once<T>(send: () => Promise<T>): Promise<T | undefined> {
+    const attempt = await this.#attempt(send);
+    if (attempt.isAnswered) return attempt.value;
+    // A request that a link has held may still be on its way.
+    await this.round();
+    const hasTakenEffect = await expectUnchanged(this).then(
+      () => false,
+      (error: unknown) => isUnmet(error) || Promise.reject(error as Error),
+    );
+    this.note(`that has failed, and ${hasTakenEffect ? 'has taken effect' : 'is sent again'}`);
+    return hasTakenEffect ? undefined : send();
+  }
+
+  /** Waits for the end of a fault if that may have made the request fail. Other failures are thrown. */
+  async #attempt<T>(send: () => Promise<T>) {
+    const faultsBefore = this.#faults - (this.#recovery === undefined ? 0 : 1);
+    try {
+      return { isAnswered: true, value: await send() } as const;
+    } catch (error) {
+      if (this.#faults === faultsBefore || !isUnmet(error)) throw error;
+      await this.#recovery;
+      return { isAnswered: false } as const;
+    }
+  }
+
+  /** Like `run`, but returns the warning, or ''. No fault may overlap it. */
   async warningOf(text: string): Promise<string> {
     this.script.push(`${text};`);
-    return String(Reflect.get(await this.#send(text, ROOT), 'warning') ?? '');
+    const warning = warningIn(await this.#send(text, ROOT));
+    if (warning !== '') this.note(warning);
+    return warning;
   }
 
   /** Runs a statement that can be undone. `table` is the one that it names. */
   async change(text: string, effect: Effect, table = 'm'): Promise<void> {
-    await this.run(text);
-    const listed = (await this.list('show dropped')).find(({ sql }) => sql === text);
-    const id = Number(listed?.['id'] ?? 0);
-    // A statement that finds no rows is not listed.
-    if (id <= this.#lastChangeId) return;
-    this.#lastChangeId = id;
+    this.script.push(`${text};`);
+    const response = await this.once(() => this.#send(text, ROOT));
+    // Follows the rule `changesNeedNoMnode`. The mnode itself drops a column, and lists that in the same commit.
+    const isRefused = response === undefined || warningIn(response).includes('cannot be undone');
+    const isKept = !isRefused || effect.kind === 'column';
+    expect(isKept || this.isUnderFault, `${text} can be undone`).toBe(true);
+
+    const ids = await this.#newChangeIds(text);
+    const id = isKept ? ids.pop() : undefined;
+    // A statement that finds no rows need not be listed.
+    const isEmpty = 'rows' in effect && effect.rows.every((row) => row.table.state !== 'live');
+    expect(id !== undefined || isEmpty || !isKept, `${text} is listed`).toBe(true);
+    // An attempt that has failed may have left an entry, which `undo last` would choose.
+    if (ids.length > 0) await this.#recovery;
+    for (const stray of ids) await this.run(`purge change ${stray}`);
+    if (id === undefined) return;
     const named = this.reference.lastNamed(table);
     this.reference.changes.add({ id, named, wasTried: false, ...effect });
+  }
+
+  /** Ascending. */
+  async #newChangeIds(text: string): Promise<number[]> {
+    const attempt = await this.#attempt(() => this.list('show dropped'));
+    const listed = attempt.isAnswered ? attempt.value : await this.list('show dropped');
+    const ids = listed.filter(({ sql }) => sql === text).map(({ id }) => Number(id));
+    const newer = ids.filter((id) => id > this.#lastChangeId).sort((a, b) => a - b);
+    this.#lastChangeId = newer.at(-1) ?? this.#lastChangeId;
+    return newer;
   }
 
   /** Times are numbers. */
@@ -106,43 +233,51 @@ export class World {
     return data.map((row) => Object.fromEntries(head.map((name, at) => [name, row[at]])));
   }
 
-  post(path: string, body: string, login = ROOT): Promise<Response> {
+  /** Resolves with the response and its text. A lost connection fails an `expect`. */
+  async post(path: string, body: string, login = ROOT): Promise<[Response, string]> {
     const headers = { authorization: `Basic ${btoa(login)}` };
-    return fetch(this.dnode.rest + path, { method: 'POST', headers, body });
+    try {
+      const response = await fetch(this.dnode.rest + path, { method: 'POST', headers, body });
+      return [response, await response.text()];
+    } catch (error) {
+      return expect.fail(`${body}: ${String(error)}: ${String((error as Error).cause)}`);
+    }
   }
 
   async #send(text: string, login: string): Promise<SqlResponse> {
-    const response = await this.post('/rest/sqlt/d?dialect=3', text, login);
-    const body = (await response.json()) as SqlResponse;
+    const [{ headers }, json] = await this.post('/rest/sqlt/d?dialect=3', text, login);
+    const body = JSON.parse(json) as SqlResponse;
     if (body.status !== 'succ')
-      expect.fail(`${text}: ${body.desc}: ${response.headers.get('x-taos-detail')}`);
+      expect.fail(`${text}: ${body.desc}: ${headers.get('x-taos-detail')}`);
     return body;
   }
 
-  /** Lets some seconds pass, and the dnodes do all that becomes due. */
-  async round(): Promise<void> {
-    // In one jump, a peer would miss so many status reports that a move to it is given up.
-    const jumps = this.options.dnodes > 1 ? 2 : 1;
-    for (let jump = 0; jump < jumps; jump++) {
-      this.cluster.clock.advance(ROUND_MS / jumps);
-      await this.cluster.advance(0);
-    }
+  /** Lets some seconds pass. */
+  round(): Promise<void> {
+    return pause(ROUND_MS);
   }
 
-  /** Repeats a check after each round, while an `expect` in it fails. */
-  async settle(check: () => Promise<void>): Promise<void> {
-    for (let round = 0; round < ROUNDS_MAX; round++) {
+  /** Repeats a check while an `expect` in it fails, for up to `CATCH_UP_MS`. */
+  async settle<T>(check: () => Promise<T>): Promise<T> {
+    const deadline = performance.now() + CATCH_UP_MS;
+    for (let pauseMs = ROUND_MS / 8; ; pauseMs = Math.min(ROUND_MS, 2 * pauseMs)) {
       try {
-        await check();
-        return;
+        return await check();
       } catch (error) {
-        const isUnmet = error instanceof Error && error.name === 'AssertionError';
-        if (!isUnmet) throw error;
+        if (!isUnmet(error) || performance.now() > deadline) throw error;
       }
-      await this.round();
+      await pause(pauseMs);
     }
-    await (this.options.isImpatient ? check() : until(check));
   }
+}
+
+function warningIn(response: SqlResponse): string {
+  return String(Reflect.get(response, 'warning') ?? '');
+}
+
+/** Whether an `expect` has failed. */
+function isUnmet(error: unknown): boolean {
+  return error instanceof Error && error.name === 'AssertionError';
 }
 
 export function literal(time: number): string {

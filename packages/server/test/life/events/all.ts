@@ -3,6 +3,8 @@ import { DAY } from '../reference.ts';
 import { COLUMNS } from './columns.ts';
 import { CORRECTIONS } from './corrections.ts';
 import type { LifeEvent } from './event.ts';
+import { FAULTS } from './faults.ts';
+import { MEMBERS } from './members.ts';
 import { TABLES } from './tables.ts';
 import { UNDOS } from './undos.ts';
 import { UPKEEP, untilServing } from './upkeep.ts';
@@ -31,11 +33,25 @@ const recalculate: LifeEvent = {
     for (const { kind, name } of await world.list('show statements'))
       if (kind === 'stream') await world.run(`recalculate stream ${String(name)} from now - 30d`);
     marks.clear();
+    // A delete during a recalculation would count as a loss that no undo ends: in doubt, a query skips more.
+    await world.round();
   },
 };
 
 /** These may come while files or vgroups change. */
 export const CHANGES = { ...WRITES, ...CORRECTIONS, ...COLUMNS, setTag: TABLES.setTag };
+
+const { createTable, dropTable, undropTable, updateTag } = TABLES;
+const { widenColumn: _, ...VISIBLE_CHANGES } = CHANGES;
+
+/** These may come during a fault. A select shows whether each of their statements has taken effect. */
+export const CHANGES_UNDER_FAULTS = {
+  ...VISIBLE_CHANGES,
+  createTable,
+  dropTable,
+  undropTable,
+  updateTag,
+};
 
 export const EVENTS = {
   ...WRITES,
@@ -45,6 +61,8 @@ export const EVENTS = {
   ...COLUMNS,
   ...UPKEEP,
   ...STATEMENTS,
+  ...FAULTS,
+  ...MEMBERS,
   passDays,
   recalculate,
 };

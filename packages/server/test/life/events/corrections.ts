@@ -19,11 +19,12 @@ function onTarget(
   return onTable(weight, (world, table, dice) => {
     const { live } = world.reference;
     const ofSite = live.filter(({ site }) => site === table.site);
-    const target = dice.pick<Target>([
+    const targets: Target[] = [
       { kind: 'table', name: table.name, where: 'where', tables: [table] },
       { kind: 'site', name: 'm', where: `where site = '${table.site}' and`, tables: ofSite },
       { kind: 'all', name: 'm', where: 'where', tables: live },
-    ])!;
+    ];
+    const target = dice.pick(world.isUnderFault ? targets.slice(0, 1) : targets)!;
     return play(world, target, dice);
   });
 }

@@ -10,8 +10,8 @@ import type { World } from '../world.ts';
 export interface LifeEvent {
   readonly weight: number;
   readonly play: (world: World, dice: Dice) => Promise<unknown>;
-  /** Whether it needs a second dnode. */
-  readonly needsPeer?: boolean;
+  /** Whether requests may fail while it runs. */
+  readonly isFault?: boolean;
   /** Whether the next change of rows, tags or columns may come while it runs. */
   readonly mayOverlap?: boolean;
 }

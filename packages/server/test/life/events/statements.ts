@@ -33,6 +33,7 @@ export const STATEMENTS = {
   undropDatabase: {
     weight: 1,
     async play(world) {
+      world.wasDisturbed = true;
       await world.run('drop database d');
       await world.round();
       await world.run('undrop database d');

@@ -4,36 +4,34 @@ import { expectEqualReplicas } from '@tdnode/testkit';
 import type { World } from '../world.ts';
 import type { LifeEvent } from './event.ts';
 
+const ROLES = ['master', 'slave', 'slave'];
+
 function statement(text: string, weight = 2): LifeEvent {
   return { weight, mayOverlap: true, play: (world) => world.run(text) };
 }
 
-/** Waits until each vgroup has a leader and all its replicas. */
+/** Waits until all dnodes are online, and each vgroup has a leader and all its replicas. */
 export function untilServing(world: World): Promise<void> {
   return world.settle(async () => {
+    const dnodes = await world.list('show dnodes');
+    expect(
+      dnodes.filter(({ status }) => status !== 'ready'),
+      'the dnodes',
+    ).toEqual([]);
+    await world.expectMnodes();
     const vnodes = await world.read('show cluster vnodes');
-    const states = vnodes
-      .filter(([, , , status]) => status !== 'master')
-      .map(([, , db, status]) => [db, status]);
-    const leaders = vnodes.filter(([, , db, status]) => db === 'd' && status === 'master');
-    expect(states).toEqual(world.reference.replicas === 1 ? [] : leaders.map(() => ['d', 'slave']));
+    for (const [vgId, , db] of vnodes) {
+      const replicas = db === 'd' ? world.reference.replicas : 3;
+      const roles = vnodes.filter(([id]) => id === vgId).map(([, , , role]) => String(role));
+      expect(roles.sort(), `vgroup ${String(vgId)}`).toEqual(ROLES.slice(0, replicas));
+    }
     await world.read('select count(*) from m');
   });
 }
 
-function restart(how: 'kill' | 'stop'): LifeEvent {
-  return {
-    weight: 1,
-    async play(world, dice) {
-      const at = dice.below(world.cluster.dnodes.length);
-      const dnode = world.cluster.dnodes[at]!;
-      world.note(`${how} and start dnode ${at + 1}`);
-      await dnode[how]();
-      await dnode.start();
-      await world.cluster.untilReady(dnode);
-      await untilServing(world);
-    },
-  };
+async function hostsOf(world: World, vgId: number): Promise<number[]> {
+  const vnodes = await world.read('show cluster vnodes');
+  return vnodes.filter(([id]) => id === vgId).map(([, dnodeId]) => Number(dnodeId));
 }
 
 export const UPKEEP = {
@@ -61,14 +59,12 @@ export const UPKEEP = {
   },
   alterReplicas: {
     weight: 1,
-    needsPeer: true,
     mayOverlap: true,
-    async play(world) {
+    async play(world, dice) {
       const { reference } = world;
-      reference.replicas = reference.replicas === 1 ? 2 : 1;
-      await world.run(
-        `alter database d replica ${reference.replicas} quorum ${reference.replicas}`,
-      );
+      reference.replicas = dice.pick([1, 2, 3].filter((count) => count !== reference.replicas))!;
+      const quorum = Math.min(2, reference.replicas);
+      await world.run(`alter database d replica ${reference.replicas} quorum ${quorum}`);
       await untilServing(world);
     },
   },
@@ -86,20 +82,24 @@ export const UPKEEP = {
   },
   move: {
     weight: 1,
-    needsPeer: true,
     mayOverlap: true,
     async play(world, dice) {
-      if (world.reference.replicas > 1) return;
-      const { vgId, v1_dnode: from } = dice.pick(await world.list('show vgroups'))!;
-      const to = from === 1 ? 2 : 1;
-      await world.run(`alter dnode ${Number(from)} balance 'vnode:${Number(vgId)}-dnode:${to}'`);
-      await world.settle(async () => {
-        const vgroups = await world.list('show vgroups');
-        expect(vgroups).toContainEqual(expect.objectContaining({ vgId, v1_dnode: to }));
-      });
+      const vgId = Number(dice.pick(await world.read('show vgroups'))![0]);
+      const hosts = await hostsOf(world, vgId);
+      const all = (await world.read('show dnodes')).map(([id]) => Number(id));
+      const [from, to] = [dice.pick(hosts)!, dice.pick(all.filter((id) => !hosts.includes(id)))];
+      if (to === undefined) return;
+      await world.run(`alter dnode ${from} balance 'vnode:${vgId}-dnode:${to}'`);
+      await world.settle(async () => expect(await hostsOf(world, vgId)).not.toContain(from));
       await untilServing(world);
     },
   },
-  kill: restart('kill'),
-  restart: restart('stop'),
+  evictFiles: {
+    weight: 2,
+    async play(world) {
+      await world.run('flush database d');
+      world.note("the systems' caches lose all files");
+      for (const dnode of world.dnodes) dnode.evictFiles();
+    },
+  },
 } satisfies Record<string, LifeEvent>;

@@ -78,8 +78,10 @@ export const WRITES = {
     if (world.reference.live.some((one) => one !== table && one.site === table.site)) return;
     const line = `m,site=${table.site} v=${v}i ${ts}`;
     world.note(`line protocol: ${line}`);
-    const response = await world.post('/influxdb/v1/write?db=d&precision=ms', line);
-    expect(await response.text()).toBe('');
+    await world.once(async () => {
+      const [, error] = await world.post('/influxdb/v1/write?db=d&precision=ms', line);
+      expect(error).toBe('');
+    });
     store(world, table, 'insert', [[ts, v]]);
   }),
 };

@@ -2,18 +2,18 @@
 import { expect } from 'vitest';
 import { HttpStream } from '../../../../http/test/http-stream.ts';
 import { pipeToken, targets } from '../../../../pipes/test/pipe-harness.ts';
+import { expectContents, expectRows } from '../contents.ts';
 import { lineOf, rowsOf, type Table } from '../reference.ts';
 import { literal, type World } from '../world.ts';
-import { expectContents, expectRows, type Observer } from './observer.ts';
+import type { Observer } from './observer.ts';
 
 /** Creates a pipe to a new database of the same cluster. */
 async function createPipe(world: World, name: string, clauses: string): Promise<void> {
   if ((await world.read('show pipes')).length === 0) {
-    const target = targets(`self ${world.dnode.rest} token=${await pipeToken(world.dnode)}`);
-    for (const dnode of world.cluster.dnodes) {
-      dnode.change(target);
-      dnode.reload();
-    }
+    const target = targets(
+      `self ${world.cluster.first.rest} token=${await pipeToken(world.dnode)}`,
+    );
+    world.configure(target);
   }
   await world.run(`create database ${name}`);
   await world.run(`create pipe ${name} from stable d.m to self.${name}${clauses}`);

@@ -1,8 +1,10 @@
 /** The observers that read the source's own database. */
 import { expect } from 'vitest';
+import { expectContents, expectRows } from '../contents.ts';
+import { SITES } from '../events/event.ts';
 import { rowsOf } from '../reference.ts';
 import { intervals, sum } from '../windows.ts';
-import { expectContents, expectRows, type Observer } from './observer.ts';
+import type { Observer } from './observer.ts';
 
 export const DAILY_ROLLUP = 'create tsma daily on m function(sum(v)) interval(1d) keep 3650';
 const PASSWORD = 'Secret-12345';
@@ -11,6 +13,16 @@ export const QUERIES = {
   select: {
     lags: false,
     open: (world) => () => expectContents(world, 'm', world.reference.visible),
+  },
+  /** A condition on a tag asks only the vgroups that the mnode lists for its value. */
+  byTag: {
+    lags: false,
+    open: (world) => async () => {
+      for (const site of SITES) {
+        const rows = world.reference.visible.filter(({ table }) => table.site === site);
+        await expectContents(world, `m where site = '${site}'`, rows);
+      }
+    },
   },
   latest: {
     lags: false,

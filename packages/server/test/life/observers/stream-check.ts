@@ -1,17 +1,18 @@
 import { expect } from 'vitest';
+import type { Rows } from '../contents.ts';
 import {
-  ALL_TIMES,
   DAY,
   lineOf,
   rowsOf,
   type Reference,
   type Row,
+  type Span,
   type Table,
   type TableRow,
 } from '../reference.ts';
-import { licenceAt, type Place } from '../rules.ts';
-import { neighboursOf, type Cutter, type Window } from '../windows.ts';
-import { literal, type Rows } from '../world.ts';
+import { licenceAt, type Licence, type Place } from '../rules.ts';
+import { neighboursOf, partsOf, type Cutter, type Window } from '../windows.ts';
+import { literal } from '../world.ts';
 
 /** What a continuous query computes, in the reference's terms. */
 export interface StreamMeaning {
@@ -34,6 +35,8 @@ interface Slot {
   readonly founder: Table | undefined;
   /** All results that the select has had. */
   readonly earlier: Set<number | undefined>;
+  /** The results of the parts of windows that begin here. A session, state or event window may be cut where a kept one begins. */
+  readonly partial: Set<number>;
   selected?: number | undefined;
   stored?: number | undefined;
   /** The result when no rule applied last, unless one has allowed it to change since. */
@@ -61,7 +64,7 @@ export class StreamCheck {
     for (const [partition, start, value] of stored)
       this.#slotOf(String(partition), Number(start)).stored = Number(value);
     const faults = [...this.#slots.values()].flatMap((slot) => {
-      const allowed = this.#allowedIn(slot);
+      const allowed = allowedIn(slot, licenceAt(this.#placeOf(slot)));
       if (allowed.some((value) => isClose(value, slot.stored))) return [];
       return `${slot.partition} at ${literal(slot.start)} has ${slot.stored} instead of ${allowed.map(String).join(' or ')}`;
     });
@@ -103,7 +106,7 @@ export class StreamCheck {
   }
 
   #select(): void {
-    const { cut, value, isClosed } = this.#meaning;
+    const { cut, value, isClosed, days } = this.#meaning;
     const { live, now } = this.#reference;
     for (const partition of new Set(live.map((table) => this.#partitionOf(table)))) {
       const rows = this.#rowsIn(partition);
@@ -111,16 +114,10 @@ export class StreamCheck {
         const slot = this.#slotOf(partition, window.from);
         slot.selected = value(window, rows);
         slot.earlier.add(slot.selected);
+        for (const part of days === undefined ? partsOf(window) : [])
+          this.#slotOf(partition, part.from).partial.add(value(part, rows));
       }
     }
-  }
-
-  #allowedIn(slot: Slot): (number | undefined)[] {
-    const licence = licenceAt(this.#placeOf(slot));
-    if (licence === undefined) slot.kept = slot.selected;
-    else if (licence !== 'kept') slot.kept = undefined;
-    if (licence === undefined || slot.kept !== undefined) return [slot.kept];
-    return licence === 'any' ? [slot.stored] : [...slot.earlier];
   }
 
   #placeOf({ partition, start, selected }: Slot): Place {
@@ -136,11 +133,27 @@ export class StreamCheck {
       site: by === 'site' ? partition : undefined,
       selectFails: Number.isNaN(selected),
     };
-    if (days === undefined) return { ...place, interval: undefined, reach: ALL_TIMES };
+    if (days === undefined)
+      return { ...place, interval: undefined, reach: this.#reachOf(partition, start) };
     const interval = { from: start, to: start + days * DAY - 1 };
     const { before, after } = neighboursOf(interval, this.#rowsIn(partition));
     const reach = { from: before?.ts ?? -Infinity, to: after?.ts ?? Infinity };
     return { ...place, interval, reach: readsNeighbours ? reach : undefined };
+  }
+
+  /** From the start of the window before a session, state or event window to the start of the one after it. */
+  #reachOf(partition: string, start: number): Span {
+    const slots = [...this.#slots.values()].filter((slot) => slot.partition === partition);
+    const bounds = (['selected', 'stored'] as const).map((side) => {
+      const starts = slots.filter((slot) => slot[side] !== undefined).map((slot) => slot.start);
+      const from = Math.max(...starts.filter((other) => other < start));
+      return { from, to: Math.min(...starts.filter((other) => other > start)) };
+    });
+    // A kept result may cover several of the select's windows, so the wider bounds count.
+    return {
+      from: Math.min(...bounds.map(({ from }) => from)),
+      to: Math.max(...bounds.map(({ to }) => to)),
+    };
   }
 
   /** The tables whose rows a partition's results may include. */
@@ -169,10 +182,18 @@ export class StreamCheck {
       start,
       founder: this.#founderOf(partition),
       earlier: new Set([undefined]),
+      partial: new Set<number>(),
     };
     this.#slots.set(key, slot);
     return slot;
   }
+}
+
+function allowedIn(slot: Slot, licence: Licence | undefined): (number | undefined)[] {
+  if (licence === undefined) slot.kept = slot.selected;
+  else if (licence !== 'kept') slot.kept = undefined;
+  if (licence === undefined || slot.kept !== undefined) return [slot.kept];
+  return licence === 'partial' ? [...slot.earlier, ...slot.partial] : [...slot.earlier];
 }
 
 function isClose(a: number | undefined, b: number | undefined): boolean {

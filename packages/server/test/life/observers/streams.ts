@@ -74,7 +74,11 @@ async function expectTold(world: World, name: string, check: StreamCheck): Promi
   const streams = await world.read('show cluster streams');
   const [, , , , , , error] =
     streams.find(([, table]) => table === `r.${name.toLowerCase()}`) ?? [];
-  expect(String(error), 'the status').toMatch(/cannot compute|former value|are skipped/u);
+  // Follows the rule `statusShowsLastError`: a later error replaces a notice, which the log keeps.
+  const logs = world.cluster.dnodes.flatMap(({ log }) => log.lines);
+  const logged = logs.filter((line) => line.includes(`into r.${name.toLowerCase()}: `));
+  const told = world.wasDisturbed ? [error, ...logged].join('\n') : String(error);
+  expect(told, 'the status').toMatch(/cannot compute|former value|are skipped/u);
 }
 
 const SUM = { call: 'sum(v)', value: sum };
