@@ -64,7 +64,10 @@ function* readRows(
   services: ReadServices,
 ): RunningFragment {
   const { marks } = vnode.meta;
-  if (marks.lastSplit < lastSplit && vnode.replica.role !== 'master') throw vnode.redirect();
+  // A leader lacks a split only after a takeover, until the mnode has sent it again. Its copies of the
+  // moved tables would be in the result beside those of the new vgroup.
+  if (marks.lastSplit < lastSplit)
+    throw vnode.replica.role === 'master' ? outdatedPlacement(lastSplit) : vnode.redirect();
   const work = unpackFragment(fragment);
   const source = work.kind === 'part' ? work.source : work;
   requirePlannedTypes(vnode.meta, source);
