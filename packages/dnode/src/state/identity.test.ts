@@ -10,6 +10,15 @@ test('an identity is read back, and is undefined before the first join', () => {
   expect(new IdentityFiles(fs, '/data').readIdentity()).toEqual({ dnodeId: 3, clusterId: 'c' });
 });
 
+test('an identity survives a power failure', () => {
+  const fs = new MemoryFileSystem();
+  fs.makeFolder('/data');
+  fs.syncAll();
+  new IdentityFiles(fs, '/data').writeIdentity({ dnodeId: 3, clusterId: 'c' });
+  const after = fs.crash({ data: 'drop', names: 'drop' });
+  expect(new IdentityFiles(after, '/data').readIdentity()).toEqual({ dnodeId: 3, clusterId: 'c' });
+});
+
 test('a malformed file is rejected with its name in the error', () => {
   const fs = new MemoryFileSystem();
   const files = new IdentityFiles(fs, '/data');

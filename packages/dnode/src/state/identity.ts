@@ -44,6 +44,8 @@ export class IdentityFiles {
     this.#fs = fs;
     this.#dir = `${dataDir}/dnode`;
     fs.makeFolder(this.#dir);
+    // A dnode without vnodes syncs `dataDir` nowhere else, so a power failure could take the whole folder.
+    if (!fs.exists(`${this.#dir}/dnodeCfg.json`)) fs.syncFolder(dataDir);
   }
 
   /** Returns undefined if this dnode has not joined a cluster yet. */

@@ -3,7 +3,7 @@ import { lookup } from 'node:dns/promises';
 import fs from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import path from 'node:path';
-import { systemCodeOf, type Config, type Logger } from '@tdnode/common';
+import { nodeFileSystem, systemCodeOf, type Config, type Logger } from '@tdnode/common';
 import { openFilesMax } from '@tdnode/rpc';
 import { restConnections, StartupError, reasonOf } from '@tdnode/server';
 
@@ -46,13 +46,19 @@ function folderError(parameter: string, folder: string, cause: unknown): Startup
 }
 
 /**
- * Creates a folder and its parents one by one, because Node's recursive mkdir loops forever under
- * /proc.
+ * Creates a folder and its parents, so that they survive a power failure. It creates them one by one,
+ * because Node's recursive mkdir loops forever under /proc.
  */
 export function makeFolder(folder: string): void {
   if (fs.existsSync(folder)) return;
   makeFolder(path.dirname(folder));
   fs.mkdirSync(folder);
+  try {
+    nodeFileSystem.syncFolder(path.dirname(folder));
+  } catch (error) {
+    // A parent that may be written but not read cannot be opened for a sync.
+    if (systemCodeOf(error) !== 'EACCES') throw error;
+  }
 }
 
 /**
