@@ -58,6 +58,20 @@ export class StoredStarts {
     return this.after(start) !== Infinity || this.has(start);
   }
 
+  /**
+   * Whether a new window has grown over a later stored one that has lost rows, and so lacks those.
+   * `nextStart` is that of the next new window that is due. It ends the last stored window.
+   */
+  joinsRemnant({ start, end }: RowWindow, nextStart: number, losses: readonly Loss[]): boolean {
+    const joinedFrom = this.after(start);
+    const nextStored = this.after(end);
+    const joinedEnd = nextStored === Infinity ? nextStart : nextStored;
+    return (
+      joinedFrom <= end &&
+      losses.some(({ from, to, at }) => from < joinedEnd && to >= joinedFrom && end <= at)
+    );
+  }
+
   #countUpTo(time: number): number {
     let [low, high] = [0, this.#starts.length];
     while (low < high) {

@@ -21,6 +21,8 @@ export class PartitionRecut {
   readonly #asOpen: OpenTest;
   /** The new windows that are only what a loss has left of stored ones: the end of each, by its start. */
   readonly #remnants = new Map<number, number>();
+  /** The new windows that take the place of several stored ones, in the same form. */
+  readonly #mergers = new Map<number, number>();
 
   constructor(cut: Cut, starts: StoredStarts, changedFrom: number, asOpen: OpenTest) {
     this.cut = cut;
@@ -33,14 +35,15 @@ export class PartitionRecut {
   choose<Window extends RowWindow>(windows: readonly Window[], losses: readonly Loss[]): Window[] {
     // Merged tables can change their state twice at one time. The later window is the one that lasts.
     const byStart = new Map<number, Window>();
-    for (const window of windows) {
+    for (const [at, window] of windows.entries()) {
       const { start, end } = window;
       this.isStraddled ||= start < this.cut.from && end > this.cut.from;
       if (!this.#isInCut(start) || end < this.cut.historyEnd) continue;
       const open = this.#asOpen(this.cut.partition, window);
       this.open ??= open;
       if (open !== undefined) continue;
-      if (this.#starts.isRemnant(window, losses)) this.#remnants.set(start, end);
+      if (this.#lacksRows(window, windows[at + 1], losses)) this.#remnants.set(start, end);
+      else if (losses.length > 0 && this.#starts.after(start) <= end) this.#mergers.set(start, end);
       const repeatsRows = this.#remnants.has(start) && !this.#starts.has(start);
       if (!repeatsRows) byStart.set(start, window);
       else if (end >= this.#changedFrom) this.skipped.push(start);
@@ -58,11 +61,13 @@ export class PartitionRecut {
     // No change has reached it, so there is nothing to report either.
     if (start < this.#changedFrom && this.hasLoss(start, losses)) return false;
     // A late row may have joined it to a remnant, which is not stored. Its rows would then be in no result.
-    if (this.#isWithinRemnant(start)) return false;
+    if (isWithin(start, this.#remnants)) return false;
     return this.#isInCut(start);
   }
 
   hasLoss(start: number, losses: readonly Loss[]): boolean {
+    // A result that stayed beside the one that includes it would count its rows twice.
+    if (isWithin(start, this.#mergers)) return false;
     return this.#starts.lostAt(start, losses) > -Infinity;
   }
 
@@ -71,12 +76,22 @@ export class PartitionRecut {
     return { from: start, end: this.#starts.after(start) };
   }
 
-  #isWithinRemnant(time: number): boolean {
-    for (const [start, end] of this.#remnants) if (start < time && time <= end) return true;
-    return false;
+  #lacksRows(window: RowWindow, next: RowWindow | undefined, losses: readonly Loss[]): boolean {
+    if (losses.length === 0) return false;
+    const isNextDue = next !== undefined && this.#asOpen(this.cut.partition, next) === undefined;
+    return (
+      this.#starts.isRemnant(window, losses) ||
+      this.#starts.joinsRemnant(window, isNextDue ? next.start : Infinity, losses)
+    );
   }
 
   #isInCut(start: number): boolean {
     return !this.isStraddled && start >= this.cut.from && start < this.cut.end;
   }
+}
+
+/** Whether a time lies in one of the windows, after its start. */
+function isWithin(time: number, endsByStart: ReadonlyMap<number, number>): boolean {
+  for (const [start, end] of endsByStart) if (start < time && time <= end) return true;
+  return false;
 }

@@ -265,6 +265,28 @@ test('a session stays if a late row joins it to one that has lost rows', async (
   expect(await lines('select * from r')).toEqual(['#3 4 1', '#40 1 1']);
 });
 
+test('a session that a late row joins to a later one with lost rows does not count its rows again', async () => {
+  const { apply, lines } = await open();
+  await apply(
+    'create stream s into r as select count(*) from m partition by tbname session(ts, 5s)',
+    'insert into a (ts, v) values (#0, 1) (#3, 1) (#10, 1) (#13, 1) (#40, 1)',
+  );
+  await apply('delete from a where ts between #12 and #14');
+  await apply('insert into a (ts, v) values (#7, 1)');
+  expect(await lines('select * from r')).toEqual(['#0 2 1', '#10 2 1', '#40 1 1']);
+});
+
+test('the last state window is merged, if a new window shows that a loss lies beyond it', async () => {
+  const { apply, lines } = await open();
+  await apply(
+    'create stream s into r as select sum(v) from m partition by tbname state_window(v >= 50)',
+    'insert into a (ts, v) values (#0, 90) (#10, 2) (#60, 400)',
+  );
+  await apply('delete from a where ts between #60 and #68');
+  await apply('insert or replace into a (ts, v) values (#0, 1) (#40, 70) (#50, 4)');
+  expect(await lines('select * from r')).toEqual(['#0 3 1', '#40 70 1']);
+});
+
 test('what needs more than release 0.4.0 is refused, with its cause', async () => {
   const { server } = await open({ sqlDialect: 3, maxFeatureLevel: 37 });
   for (const clauses of [
