@@ -1,5 +1,6 @@
 /** The model keeps up with the statements and with the manual. */
 import { readFileSync } from 'node:fs';
+import { BUILD_LEVEL } from '@tdnode/contracts';
 import { parseStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
 import { EVENTS, type EventName } from './events/all.ts';
@@ -36,7 +37,14 @@ const WITHOUT_EVENT = words('createSource dropVgroup renameDatabase');
 test('each kind of statement is played, or is listed here', async () => {
   const steps = TOUR.map((event, seed) => ({ event, seed }));
   const observers = ['rollup', 'slidingTotals', 'mirror', 'consumer'] as const;
-  const start = { seed: 1, dnodes: 4, isLevelHeld: false, isAged: false, update: 1 };
+  const start = {
+    seed: 1,
+    dnodes: 4,
+    loadReplicas: 3,
+    level: BUILD_LEVEL,
+    isAged: false,
+    update: 1,
+  };
   const { script, failure } = await playSimulated({ ...start, observers, steps });
   expect(failure).toBeUndefined();
   const played = script

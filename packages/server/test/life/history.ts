@@ -1,4 +1,5 @@
 /** Makes a history from a seed. Pure. */
+import { BUILD_LEVEL } from '@tdnode/contracts';
 import { Dice } from '@tdnode/testkit';
 import { CHANGES_UNDER_FAULTS, EVENTS, type EventName } from './events/all.ts';
 import { FAULTS } from './events/faults.ts';
@@ -19,8 +20,9 @@ export interface Step {
 }
 
 export interface History extends Start {
-  readonly seed: number;
-  /** The WAL is trimmed and a vgroup is split before the observers come. */
+  /** The feature level at which the steps begin. */
+  readonly level: number;
+  /** The cluster is founded at an old level, its WAL is trimmed and a vgroup is split before the observers come. */
   readonly isAged: boolean;
   readonly observers: readonly ObserverName[];
   readonly steps: readonly Step[];
@@ -60,7 +62,8 @@ export function historyOf(seed: number): History {
   return {
     seed,
     dnodes: fewest + dice.below(most - fewest + 1),
-    isLevelHeld: events.includes('raiseLevel'),
+    loadReplicas: events.includes('takeOverBehind') || dice.oneIn(4) ? 2 : 3,
+    level: events.includes('raiseLevel') ? BUILD_LEVEL - 1 : BUILD_LEVEL,
     isAged: seed % 2 === 0,
     update: seed % 3,
     observers: namesOf(OBSERVERS).filter((name) => observers.has(name)),
@@ -82,9 +85,10 @@ function eventsOf(own: readonly EventName[], dice: Dice): EventName[] {
   const weighted = [...kinds].map((event) => ({ event, weight: EVENTS[event].weight }));
   const changes = weighted.filter(({ event }) => event in CHANGES_UNDER_FAULTS);
   const drawn = Array.from({ length: RANDOM_STEPS }, () => dice.weighted(weighted).event);
-  return dice
-    .shuffled([...own, ...drawn])
-    .flatMap((event) =>
-      'isFault' in EVENTS[event] ? [event, dice.weighted(changes).event] : event,
-    );
+  return dice.shuffled([...own, ...drawn]).flatMap((event): EventName[] => {
+    if ('isFault' in EVENTS[event]) return [event, dice.weighted(changes).event];
+    // Senders do not pause, so a dropped table is often created again at once.
+    const isDrop = event === 'dropTable' || event === 'dropTables';
+    return isDrop && dice.oneIn(2) ? [event, 'recreateTable'] : [event];
+  });
 }

@@ -1,21 +1,30 @@
 /** Plays a history on a new cluster. The process must be simulated; see `main.ts`. */
 import { Dice, pause } from '@tdnode/testkit';
+import { expect } from 'vitest';
 import { CHANGES, CHANGES_UNDER_FAULTS, EVENTS, type EventName } from './events/all.ts';
 import { NAMES, SITES, type LifeEvent } from './events/event.ts';
+import { raiseLevel } from './events/members.ts';
 import { STATEMENTS } from './events/statements.ts';
 import { createTable } from './events/tables.ts';
+import { undoAll } from './events/undos.ts';
 import { UPKEEP } from './events/upkeep.ts';
+import { WRITES } from './events/writes.ts';
 import type { History, Step } from './history.ts';
 import { OBSERVERS, type ObserverName } from './observers/all.ts';
-import type { Check } from './observers/observer.ts';
+import type { Check, Tally } from './observers/observer.ts';
 import { World } from './world.ts';
 
 const FIRST_TABLES = 3;
+/** An aged cluster is founded at this feature level, which is that of 0.5.0. */
+const OLD_LEVEL = 38;
 const AGEING = ['flush', 'insert', 'flush', 'split', 'insert', 'flush'] as const;
 /** Enough for every observer to act on the last event, even if it was right without. */
 const FINAL_ROUNDS = 8;
 /** A change begins up to one of these times after the event that it overlaps. A negative one puts the change first. */
 const OVERLAPS_MS = { upkeep: [2, 10, 50], fault: [-1, -3, -10, 100, 3000] };
+/** For each observer, at least this share of the comparisons must have been able to fail. */
+const MIN_STRICT_SHARE = 0.9;
+const EXACT: Tally = { compared: 1, couldFail: 1 };
 /** No history takes this long, unless a request hangs. */
 const MAX_MS = 3_600_000;
 
@@ -44,6 +53,7 @@ class Play {
   readonly #history: History;
   readonly #world: World;
   readonly #checks = new Map<ObserverName, Check>();
+  readonly #tallies = new Map<ObserverName, Tally>();
   /** The observer that is being checked. */
   #observer: ObserverName | undefined;
   #failure: Failure | undefined;
@@ -70,18 +80,25 @@ class Play {
     await this.#begin();
     await this.#playSteps();
     await this.#check();
+    await undoAll(this.#world, () => this.#check());
     for (let round = 0; round < FINAL_ROUNDS; round++) await this.#world.round();
     await this.#check();
+    for (const [name, { compared, couldFail }] of this.#tallies)
+      expect(
+        couldFail,
+        `of ${compared} comparisons of ${name}, those that could fail`,
+      ).toBeGreaterThanOrEqual(MIN_STRICT_SHARE * compared);
   }
 
   async #begin(): Promise<void> {
     const world = this.#world;
-    const { seed, isAged, observers } = this.#history;
+    const { seed, level, isAged, observers } = this.#history;
     const dice = new Dice(seed);
-    await world.open();
+    await world.open(isAged ? OLD_LEVEL : level);
     for (const [at, name] of NAMES.slice(0, FIRST_TABLES).entries())
       await createTable(world, name, SITES[at % SITES.length]!, dice);
     if (isAged) for (const event of AGEING) await EVENTS[event].play(world, dice);
+    await raiseLevel(world, level);
     for (const name of observers) this.#checks.set(name, await OBSERVERS[name].open(world, name));
     await this.#check();
   }
@@ -93,9 +110,9 @@ class Play {
       const [step, next] = [steps[this.#steps]!, steps[this.#steps + 1]];
       const overlap = next && overlapOf(step, next);
       // These change no result, so they can strike while the observers are still behind.
-      const isHarmless =
-        step.event in UPKEEP || step.event in STATEMENTS || eventOf(step.event).isFault;
-      const isSudden = overlap === undefined && isHarmless === true;
+      const { isFault = false, mayPurge = false } = eventOf(step.event);
+      const isHarmless = step.event in UPKEEP || step.event in STATEMENTS || (isFault && !mayPurge);
+      const isSudden = overlap === undefined && isHarmless;
       if (world.script.length > this.#checkedLines && !isSudden) await this.#check();
       world.reference.written = [];
       world.chooseClient(new Dice(~step.seed));
@@ -125,7 +142,12 @@ class Play {
     this.#checkedLines = this.#world.script.length;
     for (const [name, check] of this.#checks) {
       this.#observer = name;
-      await (OBSERVERS[name].lags ? this.#world.settle(check) : check());
+      const added = (await (OBSERVERS[name].lags ? this.#world.settle(check) : check())) ?? EXACT;
+      const { compared = 0, couldFail = 0 } = this.#tallies.get(name) ?? {};
+      this.#tallies.set(name, {
+        compared: compared + added.compared,
+        couldFail: couldFail + added.couldFail,
+      });
     }
     this.#observer = undefined;
   }
@@ -138,8 +160,9 @@ class Play {
 
 /** Whether the second step is a change that comes while the first one runs. */
 function overlapOf(step: Step, next: Step): keyof typeof OVERLAPS_MS | undefined {
-  const { isFault, mayOverlap } = eventOf(step.event);
+  const { isFault, mayOverlap, mayPurge } = eventOf(step.event);
   if (step.seed % 4 === 0) return undefined;
-  if (isFault === true && next.event in CHANGES_UNDER_FAULTS) return 'fault';
+  if (isFault === true)
+    return next.event in (mayPurge === true ? WRITES : CHANGES_UNDER_FAULTS) ? 'fault' : undefined;
   return mayOverlap === true && next.event in CHANGES ? 'upkeep' : undefined;
 }

@@ -66,7 +66,7 @@ export type Effect =
 export interface Mark extends Span {
   readonly cause: 'range' | 'drop' | 'retag';
   /** Undefined for all tables. */
-  readonly table: Table | undefined;
+  table: Table | undefined;
   /** That table's site at the time. */
   readonly site: string | undefined;
   readonly madeAt: number;
@@ -162,6 +162,24 @@ export class Reference {
   unmark(cause: Mark['cause'], table: Table): void {
     for (const mark of this.marks)
       if (mark.cause === cause && mark.table === table) this.marks.delete(mark);
+  }
+
+  /** Makes all drops and changes final. */
+  purgeAll(): void {
+    this.changes.clear();
+    for (const one of [...this.tables, this.spare])
+      if (one.state === 'dropped') one.state = 'purged';
+  }
+
+  /** Gives a dropped table the rows and marks of the table that has continued it, which ends. */
+  merge(table: Table, successor: Table): void {
+    for (const row of successor.rows.values()) this.put(table, row);
+    for (const site of successor.sites) table.sites.add(site);
+    for (const mark of this.marks) if (mark.table === successor) mark.table = table;
+    successor.state = 'purged';
+    successor.rows.clear();
+    // The table that is back must count as the last of its name.
+    this.tables.splice(this.tables.indexOf(successor), 1);
   }
 
   retag(table: Table, site: string): void {

@@ -90,6 +90,7 @@ export const RULES = {
     licence: ({ selectFails }) => selectFails && 'earlier',
   },
   changesNeedNoMnode: { manual: ['write/undo.md', 'that cannot be undone still runs'] },
+  shortagesEndUndos: { manual: ['operate/disks.md', 'Undos, dropped objects and retained WAL'] },
   statusShowsLastError: {
     manual: ['reference/statuses.md', 'until the query moves or its dnode restarts'],
   },

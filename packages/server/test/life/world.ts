@@ -1,9 +1,9 @@
-import { BUILD_LEVEL } from '@tdnode/contracts';
 import { LocalCluster, type LocalDnode, type Settings } from '@tdnode/testcluster';
 import { FastClock, pause, type Dice, type SqlResponse } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { withBackups } from '../../../pipes/test/pair.ts';
 import { expectUnchanged, type Rows } from './contents.ts';
+import { LOAD_DB, Load } from './load.ts';
 import { DAY, KEEP_DAYS, Reference, TIME_OF_DAY, type Effect } from './reference.ts';
 
 export const MIN_DNODES = 3;
@@ -19,12 +19,16 @@ const SYNC_MS = 1;
 /** With these settings, no fault may lose an acknowledged write. */
 const DURABLE = { numOfMnodes: MNODES, replica: 3, quorum: 2, walLevel: 2, fsync: 0 };
 export const ROOT = 'root:taosdata';
+export const PASSWORD = 'Secret-12345';
+/** The load has its own user, so that root's `undo last` ignores its changes. */
+const LOADER = 'loader';
 
 /** How a cluster begins. */
 export interface Start {
+  readonly seed: number;
   readonly dnodes: number;
-  /** Whether it is at the feature level before this build's. */
-  readonly isLevelHeld: boolean;
+  /** Those of the load's database. */
+  readonly loadReplicas: number;
   /** The database's option. */
   readonly update: number;
 }
@@ -33,10 +37,12 @@ export interface Start {
 export class World {
   readonly cluster: LocalCluster;
   readonly reference: Reference;
+  readonly load: Load;
   readonly script: string[] = [];
   /** The members of the cluster, running or not. */
   dnodes: LocalDnode[] = [];
-  isLevelHeld: boolean;
+  /** The feature level, which the first dnode's taos.cfg limits. */
+  level = 0;
   /** Whether a fault overlaps the current change. That must then be atomic, so it names one table. */
   isUnderFault = false;
   /** Whether continuous queries may have failed or moved for another reason than their rows. */
@@ -65,8 +71,9 @@ export class World {
     };
     const disks = { walSegmentBytes: WAL_SEGMENT_BYTES, hasSlowDisks: true };
     this.#start = start;
-    this.isLevelHeld = start.isLevelHeld;
     this.reference = new Reference(now, start.update);
+    const load = { seed: start.seed, replicas: start.loadReplicas, now };
+    this.load = new Load((text, dice) => this.#sendLoad(text, dice.pick(this.dnodes)!), load);
     this.cluster = new LocalCluster({ clock, settings, ...disks });
   }
 
@@ -80,10 +87,11 @@ export class World {
   }
 
   /** Results go to the database `r`, so that pipes and backups have only the source. */
-  async open(): Promise<void> {
+  async open(level: number): Promise<void> {
     const { dnodes, update } = this.#start;
-    this.note(`the cluster begins at ${literal(this.reference.now)}`);
-    await this.join(this.isLevelHeld ? { maxFeatureLevel: BUILD_LEVEL - 1 } : {});
+    this.note(`the cluster begins with level ${level} at ${literal(this.reference.now)}`);
+    this.level = level;
+    await this.join({ maxFeatureLevel: level });
     while (this.dnodes.length < dnodes) await this.join();
     await this.settle(() => this.expectMnodes());
     await this.run(
@@ -93,6 +101,9 @@ export class World {
     await this.run(
       `create stable m (ts timestamp, v bigint, w int) tags (site varchar(8)) keep ${KEEP_DAYS}`,
     );
+    for (const text of this.load.definitions) await this.run(text);
+    await this.run(`create user ${LOADER} pass '${PASSWORD}'`);
+    await this.run(`grant all on ${LOAD_DB}.* to ${LOADER}`);
   }
 
   async join(settings: Settings = {}): Promise<void> {
@@ -117,10 +128,10 @@ export class World {
     if (this.#client === dnode) this.#client = undefined;
   }
 
-  /** Takes effect at the first dnode's next start. */
-  releaseLevel(): void {
-    this.cluster.first.change({ maxFeatureLevel: BUILD_LEVEL });
-    this.isLevelHeld = false;
+  /** Waits until a dnode that runs can read the source. */
+  async untilReadable(): Promise<void> {
+    const running = this.dnodes.find(({ isRunning }) => isRunning)!;
+    await this.settle(() => this.#send('select count(*) from m', ROOT, running));
   }
 
   async expectMnodes(): Promise<void> {
@@ -132,11 +143,11 @@ export class World {
     return `dnode ${dnodes.map((dnode) => this.cluster.dnodes.indexOf(dnode) + 1).join(' and ')}`;
   }
 
-  /** Requests may fail until `fault` has resolved, which it does once the cluster serves again. */
+  /** Requests may fail until `fault` has resolved, which it does once the cluster serves again. The load runs meanwhile. */
   async duringFault(fault: () => Promise<void>): Promise<void> {
     this.#faults++;
     this.wasDisturbed = true;
-    this.#recovery = fault();
+    this.#recovery = this.load.during(fault);
     await this.#recovery;
     this.#recovery = undefined;
   }
@@ -171,14 +182,33 @@ export class World {
     return hasTakenEffect ? undefined : send();
   }
 
-  /** Waits for the end of a fault if that may have made the request fail. Other failures are thrown. */
+  /** Runs a statement of a fault's own, which may fail. */
+  async runIfPossible(text: string): Promise<void> {
+    this.script.push(`${text};`);
+    const running = this.dnodes.find(({ isRunning }) => isRunning)!;
+    const { isAnswered } = await this.#tolerate(() => this.#send(text, ROOT, running));
+    if (!isAnswered) this.note('that has failed');
+  }
+
+  async #sendLoad(text: string, dnode: LocalDnode): Promise<Rows | undefined> {
+    const attempt = await this.#tolerate(() => this.#send(text, `${LOADER}:${PASSWORD}`, dnode));
+    return attempt.isAnswered ? (attempt.value.data ?? []) : undefined;
+  }
+
+  /** Like `#tolerate`, but after a failure it waits for the end of the fault. */
   async #attempt<T>(send: () => Promise<T>) {
+    const attempt = await this.#tolerate(send);
+    if (!attempt.isAnswered) await this.#recovery;
+    return attempt;
+  }
+
+  /** Throws the request's failure, unless a fault may have caused it. */
+  async #tolerate<T>(send: () => Promise<T>) {
     const faultsBefore = this.#faults - (this.#recovery === undefined ? 0 : 1);
     try {
       return { isAnswered: true, value: await send() } as const;
     } catch (error) {
       if (this.#faults === faultsBefore || !isUnmet(error)) throw error;
-      await this.#recovery;
       return { isAnswered: false } as const;
     }
   }
@@ -234,18 +264,23 @@ export class World {
   }
 
   /** Resolves with the response and its text. A lost connection fails an `expect`. */
-  async post(path: string, body: string, login = ROOT): Promise<[Response, string]> {
+  async post(
+    path: string,
+    body: string,
+    login = ROOT,
+    dnode = this.dnode,
+  ): Promise<[Response, string]> {
     const headers = { authorization: `Basic ${btoa(login)}` };
     try {
-      const response = await fetch(this.dnode.rest + path, { method: 'POST', headers, body });
+      const response = await fetch(dnode.rest + path, { method: 'POST', headers, body });
       return [response, await response.text()];
     } catch (error) {
       return expect.fail(`${body}: ${String(error)}: ${String((error as Error).cause)}`);
     }
   }
 
-  async #send(text: string, login: string): Promise<SqlResponse> {
-    const [{ headers }, json] = await this.post('/rest/sqlt/d?dialect=3', text, login);
+  async #send(text: string, login: string, dnode = this.dnode): Promise<SqlResponse> {
+    const [{ headers }, json] = await this.post('/rest/sqlt/d?dialect=3', text, login, dnode);
     const body = JSON.parse(json) as SqlResponse;
     if (body.status !== 'succ')
       expect.fail(`${text}: ${body.desc}: ${headers.get('x-taos-detail')}`);

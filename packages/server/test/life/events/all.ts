@@ -6,6 +6,7 @@ import type { LifeEvent } from './event.ts';
 import { FAULTS } from './faults.ts';
 import { MEMBERS } from './members.ts';
 import { TABLES } from './tables.ts';
+import { TAKEOVERS } from './takeovers.ts';
 import { UNDOS } from './undos.ts';
 import { UPKEEP, untilServing } from './upkeep.ts';
 import { WRITES } from './writes.ts';
@@ -62,6 +63,7 @@ export const EVENTS = {
   ...UPKEEP,
   ...STATEMENTS,
   ...FAULTS,
+  ...TAKEOVERS,
   ...MEMBERS,
   passDays,
   recalculate,

@@ -12,6 +12,8 @@ export interface LifeEvent {
   readonly play: (world: World, dice: Dice) => Promise<unknown>;
   /** Whether requests may fail while it runs. */
   readonly isFault?: boolean;
+  /** Whether it may end undos and undrops. Only a write overlaps it, and the observers catch up first. */
+  readonly mayPurge?: boolean;
   /** Whether the next change of rows, tags or columns may come while it runs. */
   readonly mayOverlap?: boolean;
 }

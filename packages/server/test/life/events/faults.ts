@@ -49,7 +49,7 @@ function setLinks({ cluster }: World, links: readonly Link[], state: LinkState):
   };
 }
 
-async function restart(world: World, dnodes: readonly LocalDnode[]): Promise<void> {
+export async function restart(world: World, dnodes: readonly LocalDnode[]): Promise<void> {
   for (const dnode of dnodes) await dnode.start();
   for (const dnode of dnodes) await world.cluster.untilReady(dnode);
 }
@@ -62,6 +62,16 @@ function ending(how: 'kill' | 'stop'): LifeEvent {
     return () => restart(world, [dnode]);
   });
 }
+
+/** Another program takes the rest of one disk, or of all. */
+const fillDisks = fault((world, dice) => {
+  const dnodes = dice.oneIn(3) ? world.dnodes : [dice.pick(world.dnodes)!];
+  world.note(`the disk of ${world.nameOf(dnodes)} is full`);
+  for (const { fs } of dnodes) fs.capacity = fs.usedBytes;
+  return () => {
+    for (const { fs } of dnodes) fs.capacity = Infinity;
+  };
+});
 
 export const FAULTS = {
   kill: ending('kill'),
@@ -116,4 +126,15 @@ export const FAULTS = {
     world.note(`syncs of ${world.nameOf([dnode])} take ${dnode.syncMs} ms`);
     return () => (dnode.syncMs = usualMs);
   }),
+  /** Follows the rule `shortagesEndUndos`. The reference does not know which have ended, so a purge ends all. */
+  fullDisk: {
+    ...fillDisks,
+    mayPurge: true,
+    async play(world, dice) {
+      await fillDisks.play(world, dice);
+      await world.read('purge dropped');
+      world.note('purge dropped');
+      world.reference.purgeAll();
+    },
+  },
 } satisfies Record<string, LifeEvent>;

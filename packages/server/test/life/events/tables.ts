@@ -3,6 +3,7 @@ import type { Dice } from '@tdnode/testkit';
 import { spanOf, type Table } from '../reference.ts';
 import type { World } from '../world.ts';
 import { NAMES, SITES, onTable, otherSite, pickTable, type LifeEvent } from './event.ts';
+import { split } from './upkeep.ts';
 import { insert } from './writes.ts';
 
 export async function createTable(
@@ -26,6 +27,11 @@ async function drop(world: World, table: Table): Promise<void> {
   await world.run(`drop table ${table.name}`);
   table.state = 'dropped';
   world.reference.mark('drop', table, spanOf(table));
+}
+
+async function purge(world: World, name: string): Promise<void> {
+  await world.run(`purge table ${name}`);
+  for (const table of world.reference.tables) if (table.name === name) table.state = 'purged';
 }
 
 function recreate(siteOf: (former: Table) => string): LifeEvent {
@@ -82,9 +88,25 @@ export const TABLES = {
     weight: 1,
     async play(world, dice) {
       const name = pickTable(world, dice, 'dropped')?.name;
-      if (name === undefined) return;
-      await world.run(`purge table ${name}`);
-      for (const table of world.reference.tables) if (table.name === name) table.state = 'purged';
+      if (name !== undefined) await purge(world, name);
+    },
+  },
+  /** Drops and purges all tables of one vgroup, which the mnode then removes unless something needs it. */
+  emptyVgroup: {
+    weight: 1,
+    async play(world, dice) {
+      await split(world, dice, 'd');
+      const placed = await world.read(
+        "select vgroup_id, table_name from information_schema.ins_tables where db_name = 'd' and stable_name = 'm' order by 2",
+      );
+      const [vgId] = dice.pick(placed)!;
+      const names = placed.filter(([id]) => id === vgId).map(([, name]) => String(name));
+      if (names.length === placed.length) return;
+      for (const name of names) {
+        await drop(world, world.reference.lastNamed(name)!);
+        await purge(world, name);
+      }
+      for (let round = 0; round < ROUNDS_TO_NOTICE; round++) await world.round();
     },
   },
   restoreTable: onTable(1, async (world, table) => {

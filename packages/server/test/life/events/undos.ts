@@ -1,6 +1,7 @@
 /** Undoing and purging changes, in any order. */
+import { Level } from '@tdnode/contracts';
 import { expect } from 'vitest';
-import { spanOf, type Change, type Reference, type TableRow } from '../reference.ts';
+import { spanOf, type Change, type Reference, type Table, type TableRow } from '../reference.ts';
 import type { World } from '../world.ts';
 import type { LifeEvent } from './event.ts';
 
@@ -8,14 +9,13 @@ type ChangeOfRows = Extract<Change, { rows: unknown }>;
 
 function onChange(
   weight: number,
-  accepts: (change: Change, reference: Reference) => boolean,
+  accepts: (change: Change, world: World) => boolean,
   play: (world: World, change: Change) => Promise<void>,
 ): LifeEvent {
   return {
     weight,
     async play(world, dice) {
-      const { reference } = world;
-      const changes = [...reference.changes].filter((change) => accepts(change, reference));
+      const changes = [...world.reference.changes].filter((change) => accepts(change, world));
       const change = dice.oneIn(2) ? changes.at(-1) : dice.pick(changes);
       if (change !== undefined) await play(world, change);
     },
@@ -23,16 +23,31 @@ function onChange(
 }
 
 /** A dropped column or table must return first. The reference does not know which expired rows are removed. */
-function canUndo(change: Change, reference: Reference): boolean {
-  const { spare, recentFrom } = reference;
-  // The reference takes the newest table of a name for the one that has it.
-  if (change.kind === 'tables')
-    return [...change.tables].every(
-      (table) => table.state === 'dropped' && reference.lastNamed(table.name) === table,
-    );
+function canUndo(change: Change, world: World): boolean {
+  const { spare, recentFrom } = world.reference;
+  if (change.kind === 'tables') return [...change.tables].every((table) => canReturn(table, world));
   if (change.kind === 'column' || change.kind === 'tags') return true;
   if (change.named !== undefined && change.named.state !== 'live') return false;
   return spare.state !== 'dropped' && change.rows.every(({ ts }) => ts >= recentFrom);
+}
+
+/** The reference takes the newest table of a name for the one that has it, and gives no table a suffix. */
+function canReturn(table: Table, { reference, level }: World): boolean {
+  const last = reference.lastNamed(table.name)!;
+  const isSuccessor =
+    last.state === 'live' && last.predecessor === table && last.site === table.site;
+  const isMerged = isSuccessor && level >= Level.mergedSuccessors;
+  return table.state === 'dropped' && (last === table || isMerged);
+}
+
+/** Undoes what can be undone, from the newest change to the oldest. `check` runs after each. */
+export async function undoAll(world: World, check: () => Promise<void>): Promise<void> {
+  for (const change of [...world.reference.changes].toReversed()) {
+    if (change.wasTried || !canUndo(change, world)) continue;
+    world.reference.written = [];
+    await undo(world, change);
+    await check();
+  }
 }
 
 async function undo(world: World, change: Change): Promise<void> {
@@ -69,6 +84,8 @@ function bringBack(reference: Reference, change: Change): boolean {
       return true;
     case 'tables':
       for (const table of change.tables) {
+        const holder = reference.lastNamed(table.name)!;
+        if (holder !== table) reference.merge(table, holder);
         table.state = 'live';
         reference.unmark('drop', table);
         reference.noteWrite(spanOf(table));
@@ -113,11 +130,7 @@ async function purge(world: World, change: Change): Promise<void> {
 }
 
 export const UNDOS = {
-  undo: onChange(8, (change, reference) => !change.wasTried && canUndo(change, reference), undo),
-  undoAgain: onChange(
-    4,
-    (change, reference) => change.wasTried && canUndo(change, reference),
-    undo,
-  ),
+  undo: onChange(8, (change, world) => !change.wasTried && canUndo(change, world), undo),
+  undoAgain: onChange(4, (change, world) => change.wasTried && canUndo(change, world), undo),
   purgeChange: onChange(1, ({ wasTried, named }) => !wasTried && named?.state !== 'purged', purge),
 };

@@ -1,6 +1,7 @@
 /** What happens to files, vgroups and dnodes. None of it may change a result. */
 import { expect } from 'vitest';
-import { expectEqualReplicas } from '@tdnode/testkit';
+import { expectEqualReplicas, type Dice } from '@tdnode/testkit';
+import { LOAD_DB } from '../load.ts';
 import type { World } from '../world.ts';
 import type { LifeEvent } from './event.ts';
 
@@ -21,7 +22,8 @@ export function untilServing(world: World): Promise<void> {
     await world.expectMnodes();
     const vnodes = await world.read('show cluster vnodes');
     for (const [vgId, , db] of vnodes) {
-      const replicas = db === 'd' ? world.reference.replicas : 3;
+      const replicas =
+        { d: world.reference.replicas, [LOAD_DB]: world.load.replicas }[String(db)] ?? 3;
       const roles = vnodes.filter(([id]) => id === vgId).map(([, , , role]) => String(role));
       expect(roles.sort(), `vgroup ${String(vgId)}`).toEqual(ROLES.slice(0, replicas));
     }
@@ -32,6 +34,27 @@ export function untilServing(world: World): Promise<void> {
 async function hostsOf(world: World, vgId: number): Promise<number[]> {
   const vnodes = await world.read('show cluster vnodes');
   return vnodes.filter(([id]) => id === vgId).map(([, dnodeId]) => Number(dnodeId));
+}
+
+/** Splits a vgroup that has several tables, if there is one. */
+export async function split(world: World, dice: Dice, db: string): Promise<void> {
+  const vgIds = await world.read(
+    `select vgroup_id from information_schema.ins_tables where db_name = '${db}' group by vgroup_id having count(*) > 1 order by 1`,
+  );
+  if (vgIds.length === 0) return;
+  await world.run(`split vgroup ${Number(dice.pick(vgIds)![0])}`);
+  await untilServing(world);
+}
+
+async function move(world: World, dice: Dice, db: string): Promise<void> {
+  const vgId = Number(dice.pick(await world.read(`show ${db}.vgroups`))![0]);
+  const hosts = await hostsOf(world, vgId);
+  const all = (await world.read('show dnodes')).map(([id]) => Number(id));
+  const [from, to] = [dice.pick(hosts)!, dice.pick(all.filter((id) => !hosts.includes(id)))];
+  if (to === undefined) return;
+  await world.run(`alter dnode ${from} balance 'vnode:${vgId}-dnode:${to}'`);
+  await world.settle(async () => expect(await hostsOf(world, vgId)).not.toContain(from));
+  await untilServing(world);
 }
 
 export const UPKEEP = {
@@ -68,31 +91,17 @@ export const UPKEEP = {
       await untilServing(world);
     },
   },
-  split: {
-    weight: 2,
-    mayOverlap: true,
-    async play(world, dice) {
-      const counts = await world.read(
-        "select vgroup_id from information_schema.ins_tables where db_name = 'd' group by vgroup_id having count(*) > 1 order by 1",
-      );
-      if (counts.length === 0) return;
-      await world.run(`split vgroup ${Number(dice.pick(counts)![0])}`);
-      await untilServing(world);
-    },
-  },
-  move: {
+  split: { weight: 2, mayOverlap: true, play: (world, dice) => split(world, dice, 'd') },
+  move: { weight: 1, mayOverlap: true, play: (world, dice) => move(world, dice, 'd') },
+  /** No request of the load may fail meanwhile. */
+  reshapeLoad: {
     weight: 1,
-    mayOverlap: true,
-    async play(world, dice) {
-      const vgId = Number(dice.pick(await world.read('show vgroups'))![0]);
-      const hosts = await hostsOf(world, vgId);
-      const all = (await world.read('show dnodes')).map(([id]) => Number(id));
-      const [from, to] = [dice.pick(hosts)!, dice.pick(all.filter((id) => !hosts.includes(id)))];
-      if (to === undefined) return;
-      await world.run(`alter dnode ${from} balance 'vnode:${vgId}-dnode:${to}'`);
-      await world.settle(async () => expect(await hostsOf(world, vgId)).not.toContain(from));
-      await untilServing(world);
-    },
+    play: (world, dice) =>
+      world.load.during(async () => {
+        await world.round();
+        await dice.pick([split, move])!(world, dice, LOAD_DB);
+        await world.round();
+      }),
   },
   evictFiles: {
     weight: 2,

@@ -1,8 +1,14 @@
 /** What an observer is. */
 import type { World } from '../world.ts';
 
-/** Fails an `expect` if the cluster differs from the reference. */
-export type Check = () => Promise<void>;
+/** How many results were compared, and how many of those would have been refused if they were off by one. */
+export interface Tally {
+  compared: number;
+  couldFail: number;
+}
+
+/** Fails an `expect` if the cluster differs from the reference. Without a tally, it has made one exact comparison. */
+export type Check = () => Promise<Tally | void>;
 
 export interface Observer {
   /** Whether it follows in the background. Any other must be right at once. */

@@ -2,12 +2,13 @@
 import { expect } from 'vitest';
 import { expectContents, expectRows } from '../contents.ts';
 import { SITES } from '../events/event.ts';
+import { LOAD_DB } from '../load.ts';
 import { rowsOf } from '../reference.ts';
 import { intervals, sum } from '../windows.ts';
+import { PASSWORD } from '../world.ts';
 import type { Observer } from './observer.ts';
 
 export const DAILY_ROLLUP = 'create tsma daily on m function(sum(v)) interval(1d) keep 3650';
-const PASSWORD = 'Secret-12345';
 
 export const QUERIES = {
   select: {
@@ -63,11 +64,12 @@ export const QUERIES = {
       return () => (reference.hasExpired ? world.settle(check) : check());
     },
   },
+  load: { lags: false, open: (world) => () => world.load.check() },
   /** No bytes are negative, no work keeps a reservation, and only listed changes keep earlier rows. */
   diskAccounts: {
     lags: true,
     open: (world) => async () => {
-      const hasChanges = (await world.read('show dropped')).length > 0;
+      const hasChanges = (await world.list('show dropped')).some(({ db }) => db !== LOAD_DB);
       const unused = hasChanges ? ['in_progress'] : ['in_progress', 'undo'];
       for (const { purpose, bytes } of await world.list('show cluster space')) {
         const name = String(purpose);

@@ -13,6 +13,7 @@ import {
 import { licenceAt, type Licence, type Place } from '../rules.ts';
 import { neighboursOf, partsOf, type Cutter, type Window } from '../windows.ts';
 import { literal } from '../world.ts';
+import type { Tally } from './observer.ts';
 
 /** What a continuous query computes, in the reference's terms. */
 export interface StreamMeaning {
@@ -55,7 +56,7 @@ export class StreamCheck {
   }
 
   /** Each row has a partition, a window's start and a result. */
-  compare(stored: Rows): void {
+  compare(stored: Rows): Tally {
     // These results are set aside.
     for (const [key, { partition, founder }] of this.#slots)
       if (founder !== this.#founderOf(partition)) this.#slots.delete(key);
@@ -63,12 +64,16 @@ export class StreamCheck {
     this.#select();
     for (const [partition, start, value] of stored)
       this.#slotOf(String(partition), Number(start)).stored = Number(value);
+    const tally = { compared: this.#slots.size, couldFail: 0 };
     const faults = [...this.#slots.values()].flatMap((slot) => {
       const allowed = allowedIn(slot, licenceAt(this.#placeOf(slot)));
-      if (allowed.some((value) => isClose(value, slot.stored))) return [];
+      const isAllowed = (result?: number): boolean => allowed.some((one) => isClose(one, result));
+      if (!isAllowed((slot.stored ?? 0) + 1)) tally.couldFail++;
+      if (isAllowed(slot.stored)) return [];
       return `${slot.partition} at ${literal(slot.start)} has ${slot.stored} instead of ${allowed.map(String).join(' or ')}`;
     });
     if (faults.length > 0) expect.fail(faults.join('\n'));
+    return tally;
   }
 
   /** Whether the last comparison has found a window whose select fails, in a source without losses. */

@@ -41,9 +41,10 @@ function stream(kind: StreamKind): Observer {
       const current = by === 'tbname' ? `${results} where tbname not like '%_old%'` : results;
       const check = new StreamCheck(world.reference, kind);
       return async () => {
-        check.compare(await world.read(current));
+        const tally = check.compare(await world.read(current));
         if (by === 'tbname') await expectTags(world, name);
         await expectTold(world, name, check);
+        return tally;
       };
     },
   };
