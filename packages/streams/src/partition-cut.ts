@@ -33,7 +33,7 @@ export class StoredStarts {
   }
 
   has(start: number): boolean {
-    return this.#starts[this.#countUpTo(start) - 1] === start;
+    return this.#startAt(start) === start;
   }
 
   /** The start of the window after the one that contains `time`, or Infinity. */
@@ -41,35 +41,29 @@ export class StoredStarts {
     return this.#starts[this.#countUpTo(time)] ?? Infinity;
   }
 
-  /** When the stored window that contains `time` last lost rows; -Infinity if it never did. */
-  lostAt(time: number, losses: readonly Loss[]): number {
-    const start = this.#starts[this.#countUpTo(time) - 1];
-    if (start === undefined) return -Infinity;
+  /** Whether the stored window that contains `time` has lost rows. */
+  hasLoss(time: number, losses: readonly Loss[]): boolean {
+    const start = this.#startAt(time);
     const next = this.after(time);
-    const own = losses.filter(({ from, to }) => from < next && to >= start);
-    return own.reduce((latest, { at }) => Math.max(latest, at), -Infinity);
-  }
-
-  /** Whether a new window is what is left of a stored one, which it must not replace or repeat. */
-  isRemnant({ start, end }: RowWindow, losses: readonly Loss[]): boolean {
-    // A window that went on after the loss must still follow its rows.
-    if (end > this.lostAt(start, losses)) return false;
-    // Nothing says where the last stored window ends, so a later start may be that of a new one.
-    return this.after(start) !== Infinity || this.has(start);
+    return start !== undefined && losses.some(({ from, to }) => from < next && to >= start);
   }
 
   /**
-   * Whether a new window has grown over a later stored one that has lost rows, and so lacks those.
-   * `nextStart` is that of the next new window that is due. It ends the last stored window.
+   * Whether a new window has rows of stored ones that have lost others. It must not replace or repeat
+   * those. `nextStart` is that of the next new window that is due, where the last stored one then ends.
    */
-  joinsRemnant({ start, end }: RowWindow, nextStart: number, losses: readonly Loss[]): boolean {
-    const joinedFrom = this.after(start);
-    const nextStored = this.after(end);
-    const joinedEnd = nextStored === Infinity ? nextStart : nextStored;
-    return (
-      joinedFrom <= end &&
-      losses.some(({ from, to, at }) => from < joinedEnd && to >= joinedFrom && end <= at)
-    );
+  isRemnant({ start, end }: RowWindow, nextStart: number, losses: readonly Loss[]): boolean {
+    // Nothing says where the last stored window ends, so a later start may be that of a new one.
+    if (this.after(start) === Infinity && !this.has(start)) return false;
+    const storedFrom = this.#startAt(start) ?? this.after(start);
+    if (storedFrom > end) return false;
+    const storedEnd = this.after(end) === Infinity ? nextStart : this.after(end);
+    // A window that went on after the loss must still follow its rows.
+    return losses.some(({ from, to, at }) => from < storedEnd && to >= storedFrom && end <= at);
+  }
+
+  #startAt(time: number): number | undefined {
+    return this.#starts[this.#countUpTo(time) - 1];
   }
 
   #countUpTo(time: number): number {

@@ -68,7 +68,7 @@ export class PartitionRecut {
   hasLoss(start: number, losses: readonly Loss[]): boolean {
     // A result that stayed beside the one that includes it would count its rows twice.
     if (isWithin(start, this.#mergers)) return false;
-    return this.#starts.lostAt(start, losses) > -Infinity;
+    return this.#starts.hasLoss(start, losses);
   }
 
   /** The times that a stored window may span. */
@@ -79,10 +79,7 @@ export class PartitionRecut {
   #lacksRows(window: RowWindow, next: RowWindow | undefined, losses: readonly Loss[]): boolean {
     if (losses.length === 0) return false;
     const isNextDue = next !== undefined && this.#asOpen(this.cut.partition, next) === undefined;
-    return (
-      this.#starts.isRemnant(window, losses) ||
-      this.#starts.joinsRemnant(window, isNextDue ? next.start : Infinity, losses)
-    );
+    return this.#starts.isRemnant(window, isNextDue ? next.start : Infinity, losses);
   }
 
   #isInCut(start: number): boolean {

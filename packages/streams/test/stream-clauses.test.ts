@@ -276,16 +276,22 @@ test('a session that a late row joins to a later one with lost rows does not cou
   expect(await lines('select * from r')).toEqual(['#0 2 1', '#10 2 1', '#40 1 1']);
 });
 
-test('the last state window is merged, if a new window shows that a loss lies beyond it', async () => {
-  const { apply, lines } = await open();
-  await apply(
-    'create stream s into r as select sum(v) from m partition by tbname state_window(v >= 50)',
-    'insert into a (ts, v) values (#0, 90) (#10, 2) (#60, 400)',
-  );
-  await apply('delete from a where ts between #60 and #68');
-  await apply('insert or replace into a (ts, v) values (#0, 1) (#40, 70) (#50, 4)');
-  expect(await lines('select * from r')).toEqual(['#0 3 1', '#40 70 1']);
-});
+test.each([
+  ['merged', '(#0, 1) (#40, 70) (#50, 4)', ['#0 6 1', '#40 70 1']],
+  ['divided', '(#15, 70)', ['#0 90 1', '#10 2 1', '#15 70 1']],
+])(
+  'the last state window is %s, if a new one ends it before a loss',
+  async (_how, rows, results) => {
+    const { apply, lines } = await open();
+    await apply(
+      'create stream s into r as select sum(v) from m partition by tbname state_window(v >= 50)',
+      'insert into a (ts, v) values (#0, 90) (#10, 2) (#20, 3) (#60, 400)',
+    );
+    await apply('delete from a where ts between #60 and #68');
+    await apply(`insert or replace into a (ts, v) values ${rows}`);
+    expect(await lines('select * from r')).toEqual(results);
+  },
+);
 
 test('what needs more than release 0.4.0 is refused, with its cause', async () => {
   const { server } = await open({ sqlDialect: 3, maxFeatureLevel: 37 });
