@@ -34,6 +34,19 @@ async function purge(world: World, name: string): Promise<void> {
   for (const table of world.reference.tables) if (table.name === name) table.state = 'purged';
 }
 
+/** An event that gives a table the other site. */
+function onRetag(play: (world: World, table: Table, site: string) => Promise<unknown>): LifeEvent {
+  return onTable(2, async (world, table) => {
+    // The tags that a query first sees decide whether a table continues the results of its name.
+    if (world.reference.tables.some((other) => other !== table && other.name === table.name)) {
+      if (world.isUnderFault) return;
+      for (let round = 0; round < ROUNDS_TO_NOTICE; round++) await world.round();
+    }
+    await play(world, table, otherSite(table));
+    world.reference.retag(table, otherSite(table));
+  });
+}
+
 function recreate(siteOf: (former: Table) => string): LifeEvent {
   return {
     weight: 2,
@@ -119,8 +132,6 @@ export const TABLES = {
     reference.wasRestored = true;
     const restored = reference.create(table.name, table.site);
     for (const row of table.rows.values()) reference.put(restored, row);
-    // The tags that a query first sees decide whether the table continues the results of its name.
-    for (let round = 0; round < ROUNDS_TO_NOTICE; round++) await world.round();
   }),
   renameTable: onTable(2, async (world, table, dice) => {
     const name = unusedName(world, dice);
@@ -128,14 +139,11 @@ export const TABLES = {
     await world.run(`alter table ${table.name} rename to ${name}`);
     table.name = name;
   }),
-  setTag: onTable(2, async (world, table) => {
-    await world.run(`alter table ${table.name} set tag site = '${otherSite(table)}'`);
-    world.reference.retag(table, otherSite(table));
-  }),
-  updateTag: onTable(2, async (world, table) => {
-    const after = otherSite(table);
+  setTag: onRetag((world, { name }, site) =>
+    world.run(`alter table ${name} set tag site = '${site}'`),
+  ),
+  updateTag: onRetag((world, table, after) => {
     const text = `update m set site = '${after}' where tbname = '${table.name}'`;
-    await world.change(text, { kind: 'tags', table, before: table.site, after });
-    world.reference.retag(table, after);
+    return world.change(text, { kind: 'tags', table, before: table.site, after });
   }),
 } satisfies Record<string, LifeEvent>;
