@@ -2,6 +2,7 @@
 import { seededRandom } from '@tdnode/common';
 import { SOUND_LINK, type LinkState, type LocalDnode } from '@tdnode/testcluster';
 import { pause, type Dice } from '@tdnode/testkit';
+import { expect } from 'vitest';
 import type { World } from '../world.ts';
 import type { LifeEvent } from './event.ts';
 import { untilServing } from './upkeep.ts';
@@ -132,6 +133,13 @@ export const FAULTS = {
     mayPurge: true,
     async play(world, dice) {
       await fillDisks.play(world, dice);
+      await world.settle(async () => {
+        const disks = await world.list('show cluster disks');
+        expect(
+          disks.filter(({ state }) => state !== 'ok'),
+          'the sick disks',
+        ).toEqual([]);
+      });
       await world.read('purge dropped');
       world.note('purge dropped');
       world.reference.purgeAll();
