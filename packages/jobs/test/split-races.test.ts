@@ -36,17 +36,6 @@ test('a table that is replaced while it moves does not get its old rows back', a
   expect(await rows()).toEqual(['a 1 1', 'old 2 2', 'b 9 5']);
 });
 
-test('a vnode that lacks a split refuses a query that knows of it', async () => {
-  const { server, run } = await open();
-  const { vnodes } = server.dnode.core.coordinatorOptions;
-  const query = vnodes.query.bind(vnodes);
-  // As after a takeover by a follower that has missed the split to vgroup 9.
-  vnodes.query = (request) => query({ ...request, lastSplit: 9 });
-  await expect(run('select v from m')).rejects.toMatchObject({
-    code: ErrorCode.TDB_TABLE_RECONFIGURE,
-  });
-});
-
 test('a column that is added while writes are stopped reaches the new vgroup', async () => {
   const { run, column } = await open();
   before('finish', () => run('alter stable m add column w int'));

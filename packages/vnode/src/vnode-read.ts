@@ -54,7 +54,7 @@ function framesOf(
 
 /**
  * Runs a query over the tables that the vgroup had as of `lastSplit`, the last split that the query
- * knows. A split moves tables to a new vgroup and is identified by that vgroup's id. A follower
+ * knows. A split moves tables to a new vgroup and is identified by that vgroup's id. A replica
  * that has not applied that split redirects. Throws if a later split's tables are purged before the
  * query ends.
  */
@@ -64,10 +64,9 @@ function* readRows(
   services: ReadServices,
 ): RunningFragment {
   const { marks } = vnode.meta;
-  // A leader lacks a split only after a takeover, until the mnode has sent it again. Its copies of the
-  // moved tables would be in the result beside those of the new vgroup.
-  if (marks.lastSplit < lastSplit)
-    throw vnode.replica.role === 'master' ? outdatedPlacement(lastSplit) : vnode.redirect();
+  // After a takeover, even a leader can lack a split until the mnode has sent it again. Its copies of
+  // the moved tables would be in the result beside those of the new vgroup, so the router must retry.
+  if (marks.lastSplit < lastSplit) throw vnode.redirect();
   const work = unpackFragment(fragment);
   const source = work.kind === 'part' ? work.source : work;
   requirePlannedTypes(vnode.meta, source);
