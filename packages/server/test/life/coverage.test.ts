@@ -40,6 +40,7 @@ test('each kind of statement is played, or is listed here', async () => {
   const start = {
     seed: 1,
     dnodes: 4,
+    statusInterval: 1,
     loadReplicas: 3,
     level: BUILD_LEVEL,
     isAged: false,

@@ -12,6 +12,8 @@ import { MAX_DNODES, MIN_DNODES, type Start } from './world.ts';
 export const COVERING_SEEDS = 4;
 /** The steps that a history has besides one for each of its own share of the events. */
 const RANDOM_STEPS = 14;
+/** Half of the histories have the default. */
+const STATUS_INTERVALS = [1, 1, 3, 6];
 
 export interface Step {
   readonly event: EventName;
@@ -62,6 +64,7 @@ export function historyOf(seed: number): History {
   return {
     seed,
     dnodes: fewest + dice.below(most - fewest + 1),
+    statusInterval: dice.pick(STATUS_INTERVALS)!,
     loadReplicas: events.includes('takeOverBehind') || dice.oneIn(4) ? 2 : 3,
     level: events.includes('raiseLevel') ? BUILD_LEVEL - 1 : BUILD_LEVEL,
     isAged: seed % 2 === 0,

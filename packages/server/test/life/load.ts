@@ -33,6 +33,11 @@ class LoadTable {
     this.tag = number;
   }
 
+  /** What follows `create table`. */
+  get definition(): string {
+    return `${LOAD_DB}.${this.name} using ${LOAD_DB}.s tags (${this.tag})`;
+  }
+
   seeRows(values: readonly number[]): void {
     const lost = [...this.rows].filter((value) => !values.includes(value));
     expect(lost, `the lost rows of ${this.name}`).toEqual([]);
@@ -69,9 +74,7 @@ export class Load {
 
   /** The statements that create the database. */
   get definitions(): string[] {
-    const tables = this.#tables.map(
-      ({ name, tag }) => `${LOAD_DB}.${name} using ${LOAD_DB}.s tags (${tag})`,
-    );
+    const tables = this.#tables.map(({ definition }) => definition);
     return [
       `create database ${LOAD_DB} vgroups 2 replica ${this.replicas} quorum ${this.replicas - 1}`,
       `create stable ${LOAD_DB}.s (ts timestamp, v int) tags (k int)`,
@@ -79,7 +82,7 @@ export class Load {
     ];
   }
 
-  /** The clients run until `work` has ended. Then all tables are read once more. */
+  /** The clients run until `work` has ended. Some then change to a new table. */
   async during(work: () => Promise<unknown>): Promise<void> {
     let isOver = false;
     const client = async (table: LoadTable): Promise<void> => {
@@ -91,6 +94,7 @@ export class Load {
       }
     };
     await Promise.all([work().finally(() => (isOver = true)), ...this.#tables.map(client)]);
+    for (const table of this.#dice.subset(this.#tables)) await this.#replace(table);
   }
 
   async check(): Promise<void> {
@@ -115,6 +119,15 @@ export class Load {
     };
   }
 
+  /** The mnode keeps the tags of a new table in another way than those that are set later. */
+  async #replace(table: LoadTable): Promise<void> {
+    await this.#read(table);
+    const next = new LoadTable(this.#nextNumber++);
+    for (const text of [`create table ${next.definition}`, `drop table ${LOAD_DB}.${table.name}`])
+      expect(await this.#send(text, this.#dice), `the result of ${text}`).toBeDefined();
+    this.#tables[this.#tables.indexOf(table)] = next;
+  }
+
   async #insert(table: LoadTable): Promise<void> {
     const value = this.#nextNumber++;
     const text = `insert into ${LOAD_DB}.${table.name} values (${this.#firstTime + value}, ${value})`;
@@ -132,18 +145,27 @@ export class Load {
     else table.tag = tag;
   }
 
-  /** It finds the table by its tag, so only the vgroups that the mnode lists for that value are asked. */
   async #read(table: LoadTable): Promise<void> {
-    const tags = [table.tag, ...table.openTags].join(', ');
-    const select = `select tags tbname, k from ${LOAD_DB}.s where k in (${tags})`;
-    const takeovers = this.#takeovers;
-    const found = await this.#send(select, this.#dice);
-    // A takeover meanwhile may have brought back a tag that the select does not list.
-    if (found !== undefined && takeovers === this.#takeovers) {
-      expect(found, select).toEqual([[table.name, expect.any(Number)]]);
-      table.seeTag(Number(found[0]![1]));
-    }
+    await this.#findByTag(table);
     const rows = await this.#send(`select v from ${LOAD_DB}.${table.name}`, this.#dice);
     if (rows !== undefined) table.seeRows(rows.map(([value]) => Number(value)));
+  }
+
+  /** This select asks only the vgroups that the mnode lists for the tag's value. */
+  async #findByTag(table: LoadTable): Promise<void> {
+    const { name, tag } = table;
+    const takeovers = this.#takeovers;
+    const select = `select tags tbname from ${LOAD_DB}.s where k = ${tag}`;
+    const found = await this.#send(select, this.#dice);
+    if (found === undefined) return;
+    if (found.length > 0) return expect(found, select).toEqual([[name]]);
+
+    // The table must have another tag, from a write without an answer or from before a takeover.
+    const [[current] = []] =
+      (await this.#send(`select tags k from ${LOAD_DB}.${name}`, this.#dice)) ?? [];
+    if (current === undefined || takeovers !== this.#takeovers) return;
+    expect(current, `${select} has missed ${name}, whose tag`).not.toBe(tag);
+    table.seeTag(Number(current));
+    await this.#findByTag(table);
   }
 }

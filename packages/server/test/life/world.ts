@@ -10,6 +10,8 @@ export const MIN_DNODES = 3;
 export const MAX_DNODES = 5;
 const MNODES = 3;
 const ROUND_MS = 2600;
+/** Ample time for a status report and its response. */
+const REPORT_MS = 500;
 /** After a fault has ended, the cluster and each observer must catch up within this time. */
 const CATCH_UP_MS = 60_000;
 /** Longer than any history. */
@@ -27,6 +29,8 @@ const LOADER = 'loader';
 export interface Start {
   readonly seed: number;
   readonly dnodes: number;
+  /** In seconds. A dnode learns some things, such as the feature level, only with its next report. */
+  readonly statusInterval: number;
   /** Those of the load's database. */
   readonly loadReplicas: number;
   /** The database's option. */
@@ -63,6 +67,7 @@ export class World {
     const settings = {
       ...withBackups(),
       ...DURABLE,
+      statusInterval: start.statusInterval,
       balance: 0,
       splitGrace: 1,
       dropGrace: GRACE_SECONDS,
@@ -290,6 +295,11 @@ export class World {
   /** Lets some seconds pass. */
   round(): Promise<void> {
     return pause(ROUND_MS);
+  }
+
+  /** Lets each dnode send a status report. */
+  untilReported(): Promise<void> {
+    return pause(this.#start.statusInterval * 1000 + REPORT_MS);
   }
 
   /** Repeats a check while an `expect` in it fails, for up to `CATCH_UP_MS`. */

@@ -34,7 +34,9 @@ const PAUSING = [
   'coordinator/test/corpus',
   'mnode/test/balance.test',
   'mnode/test/zones.test',
-  ...['events/faults', 'play', 'world'].map((name) => `server/test/life/${name}`),
+  ...['events/faults', 'events/takeovers', 'load', 'play', 'world'].map(
+    (name) => `server/test/life/${name}`,
+  ),
   'streams/test/windows',
   'websocket/test/steady-consumer',
   ...endToEnd('cluster/clocks.test', 'cluster/election-timeout.test', 'cluster/pauses.test'),

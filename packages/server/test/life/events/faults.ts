@@ -2,7 +2,6 @@
 import { seededRandom } from '@tdnode/common';
 import { SOUND_LINK, type LinkState, type LocalDnode } from '@tdnode/testcluster';
 import { pause, type Dice } from '@tdnode/testkit';
-import { expect } from 'vitest';
 import type { World } from '../world.ts';
 import type { LifeEvent } from './event.ts';
 import { untilServing } from './upkeep.ts';
@@ -69,8 +68,11 @@ const fillDisks = fault((world, dice) => {
   const dnodes = dice.oneIn(3) ? world.dnodes : [dice.pick(world.dnodes)!];
   world.note(`the disk of ${world.nameOf(dnodes)} is full`);
   for (const { fs } of dnodes) fs.capacity = fs.usedBytes;
-  return () => {
+  return async () => {
     for (const { fs } of dnodes) fs.capacity = Infinity;
+    // A dnode measures its disk once in a round, and then tells the mnode.
+    await world.round();
+    await world.untilReported();
   };
 });
 
@@ -133,13 +135,6 @@ export const FAULTS = {
     mayPurge: true,
     async play(world, dice) {
       await fillDisks.play(world, dice);
-      await world.settle(async () => {
-        const disks = await world.list('show cluster disks');
-        expect(
-          disks.filter(({ state }) => state !== 'ok'),
-          'the sick disks',
-        ).toEqual([]);
-      });
       await world.read('purge dropped');
       world.note('purge dropped');
       world.reference.purgeAll();

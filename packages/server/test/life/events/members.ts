@@ -17,8 +17,7 @@ export async function raiseLevel(world: World, level: number): Promise<void> {
     await first.stop();
     await first.start();
     await untilServing(world);
-    // Each dnode learns the level with its next status report.
-    await world.round();
+    await world.untilReported();
   });
 }
 

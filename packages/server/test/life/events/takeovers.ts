@@ -1,6 +1,6 @@
 /** An operator declares hosts lost, and lets the others take over. The lost hosts return later. */
 import type { LocalDnode } from '@tdnode/testcluster';
-import { endPoint, type Dice } from '@tdnode/testkit';
+import { endPoint, pause, type Dice } from '@tdnode/testkit';
 import { prepareTakeOver, scheduleTakeOver } from '../../../../dnode/src/take-over/take-over.ts';
 import { LOAD_DB } from '../load.ts';
 import type { World } from '../world.ts';
@@ -10,6 +10,8 @@ import { untilServing } from './upkeep.ts';
 
 /** Long enough for an election, and for the mnode's background work. */
 const ROUNDS_ALONE = 3;
+/** Without a fault, a follower gets each write within this time. */
+const REPLICATION_MS = 200;
 
 async function kill(world: World, dnode: LocalDnode): Promise<void> {
   world.note(`kill ${world.nameOf([dnode])}`);
@@ -57,7 +59,7 @@ export const TAKEOVERS = {
       world.duringFault(async () => {
         const lost = dice.shuffled(world.dnodes).slice(0, 2);
         const mayLose = world.load.remember();
-        await world.round();
+        await pause(REPLICATION_MS);
         for (const dnode of lost) await kill(world, dnode);
         if (world.load.replicas === 2) mayLose();
         for (const heir of world.dnodes)
@@ -73,11 +75,11 @@ export const TAKEOVERS = {
       if (world.load.replicas !== 2) return;
       await untilServing(world);
       const { vgId, tables, leader, follower } = await pickPair(world, dice);
-      const split = Number(tables) > 1 ? [`split vgroup ${Number(vgId)}`] : [];
-      const upkeep = dice.subset([`flush database ${LOAD_DB}`, ...split]);
+      const upkeep = dice.subset([`flush database ${LOAD_DB}`]);
+      if (Number(tables) > 1 && !dice.oneIn(4)) upkeep.push(`split vgroup ${Number(vgId)}`);
       await world.duringFault(async () => {
         const mayLose = world.load.remember();
-        await world.round();
+        await pause(REPLICATION_MS);
         await kill(world, follower);
         for (const text of upkeep) await world.runIfPossible(text);
         for (let round = 0; round < ROUNDS_ALONE; round++) await world.round();
