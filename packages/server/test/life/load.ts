@@ -27,6 +27,8 @@ class LoadTable {
   readonly openTags = new Set<number>();
   /** All tags that were sent, in order. */
   readonly sentTags: number[] = [];
+  /** From a takeover until the table is found by its tag. */
+  mayHaveLost = false;
 
   constructor(number: number) {
     this.name = `t${number}`;
@@ -89,7 +91,9 @@ export class Load {
       for (;;) {
         await pause(this.#dice.below(MAX_PAUSE_MS));
         if (isOver) return;
-        await (this.#dice.oneIn(2) ? this.#insert(table) : this.#setTag(table));
+        // A write would hide what a takeover has left.
+        if (!table.mayHaveLost)
+          await (this.#dice.oneIn(2) ? this.#insert(table) : this.#setTag(table));
         await this.#read(table);
       }
     };
@@ -115,6 +119,7 @@ export class Load {
         for (const value of table.rows) if (!rows.has(value)) table.openRows.add(value);
         for (const tag of [...tags, ...table.sentTags.slice(sent)]) table.openTags.add(tag);
         table.rows = rows;
+        table.mayHaveLost = true;
       }
     };
   }
@@ -158,7 +163,11 @@ export class Load {
     const select = `select tags tbname from ${LOAD_DB}.s where k = ${tag}`;
     const found = await this.#send(select, this.#dice);
     if (found === undefined) return;
-    if (found.length > 0) return expect(found, select).toEqual([[name]]);
+    if (found.length > 0) {
+      expect(found, select).toEqual([[name]]);
+      table.mayHaveLost = false;
+      return;
+    }
 
     // The table must have another tag, from a write without an answer or from before a takeover.
     const [[current] = []] =
