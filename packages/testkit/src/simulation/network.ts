@@ -1,4 +1,4 @@
-/** Replaces `net.connect` and listening servers with simulated sockets. No real port is opened. */
+/** Replaces `net.connect`, `new net.Socket()` and listening servers with simulated sockets. No real port is opened. */
 import { channel } from 'node:diagnostics_channel';
 import http from 'node:http';
 import net from 'node:net';
@@ -17,8 +17,17 @@ export function simulateNetwork(wire: Wire): void {
   const accepted = channel('net.server.socket');
   let nextPort = FIRST_EPHEMERAL_PORT;
 
+  function newClientSocket(): SimulatedSocket {
+    const socket = new SimulatedSocket(wire, { local: nextPort++, remote: 0 });
+    return Object.assign(socket, { connect: (...address: Address) => dial(socket, address) });
+  }
+
   function connect(...address: Address): SimulatedSocket {
-    const near = new SimulatedSocket(wire, { local: nextPort++, remote: portOf(address) });
+    return dial(newClientSocket(), address);
+  }
+
+  function dial(near: SimulatedSocket, address: Address): SimulatedSocket {
+    near.remotePort = portOf(address);
     listenOnce(near, 'connect', address);
     queue.after(wire.latencyMs(), () => {
       const server = servers.get(near.remotePort);
@@ -70,11 +79,27 @@ export function simulateNetwork(wire: Wire): void {
     return { address: '127.0.0.1', family: 'IPv4', port: ports.get(this) ?? 0 };
   }
 
+  replaceSocketClass(newClientSocket);
   Object.assign(net, { connect, createConnection: connect });
   Object.assign(net.Server.prototype, { listen, close, address: addressOf });
   Object.defineProperty(net.Server.prototype, 'listening', { get: isListening });
   closeInOrder('closeIdleConnections');
   closeInOrder('closeAllConnections');
+}
+
+/** Node.js makes the sockets of its pipes with options, and those stay real. */
+function replaceSocketClass(newSocket: () => SimulatedSocket): void {
+  const Socket = new Proxy(net.Socket, {
+    construct: (real, options, target): object =>
+      options.length === 0 ? newSocket() : Reflect.construct(real, options, target),
+  });
+  Object.assign(net.Socket.prototype, { connect: refuseRealConnection });
+  Object.assign(net, { Socket });
+}
+
+/** A real connection, as of `tls.connect`, would reach whatever has the port outside the simulation. */
+function refuseRealConnection(): never {
+  throw new Error('a simulated process cannot open a real connection');
 }
 
 /** An HTTP server lists its connections by real time. This makes it destroy them in the order of their ports. */

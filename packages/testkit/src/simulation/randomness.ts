@@ -31,6 +31,7 @@ export function simulateRandomness(next: () => number): void {
     return { privateKey, publicKey: crypto.createPublicKey(privateKey) };
   };
   Math.random = next;
+  Object.assign(crypto.webcrypto, { getRandomValues: fill });
   Object.assign(crypto, {
     generateKeyPairSync,
     randomBytes: (size: number) => fill(Buffer.alloc(size)),

@@ -23,7 +23,7 @@ export class SimulatedSocket extends Duplex {
   readonly localAddress = '127.0.0.1';
   readonly remoteAddress = '127.0.0.1';
   readonly localPort: number;
-  readonly remotePort: number;
+  remotePort: number;
   bytesRead = 0;
   bytesWritten = 0;
   timeout: number | undefined;

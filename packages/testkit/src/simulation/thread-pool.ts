@@ -2,12 +2,14 @@
 import crypto from 'node:crypto';
 import dns from 'node:dns/promises';
 import files from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import zlib from 'node:zlib';
 import type { TaskQueue } from './task-queue.ts';
 
 const LOOPBACK = { address: '127.0.0.1', family: 4 };
 const FILE_CALLS = ['open', 'rename', 'rm', 'access', 'readdir', 'stat', 'mkdir', 'readFile'];
 const HANDLE_CALLS = ['writeFile', 'datasync', 'sync', 'close', 'stat', 'read'];
+const SUBTLE_CALLS = ['importKey', 'deriveBits', 'digest', 'sign'];
 
 type AnyFunction = (...parameters: unknown[]) => unknown;
 
@@ -15,6 +17,9 @@ type AnyFunction = (...parameters: unknown[]) => unknown;
 export function simulateThreadPool(queue: TaskQueue): void {
   for (const name of ['scrypt', 'pbkdf2', 'hkdf']) runAsTask(queue, crypto, name);
   for (const name of ['gzip', 'gunzip']) runAsTask(queue, zlib, name);
+  runAlone(queue, createRequire(import.meta.url)('snappy') as object, ['compress', 'uncompress']);
+  // PostgreSQL's client logs in with these.
+  runAlone(queue, crypto.webcrypto.subtle, SUBTLE_CALLS);
 
   // Backups go to a real folder.
   runAlone(queue, files, FILE_CALLS);

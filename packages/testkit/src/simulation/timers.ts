@@ -91,6 +91,7 @@ export function simulateTimers(queue: TaskQueue): void {
   };
 
   Date.now = () => START_MS + Math.floor(queue.nowMs);
+  Object.defineProperty(performance, 'timeOrigin', { value: START_MS });
   performance.now = () => queue.readClock();
   performance.eventLoopUtilization = () => {
     const { idleMs, nowMs } = queue;
