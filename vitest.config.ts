@@ -34,6 +34,8 @@ const END_TO_END = [
 ];
 /** Tests of a feature on a whole server, which `@tdnode/testcluster` runs in their own process. */
 const FEATURES = 'packages/*/test/**/*.test.ts';
+/** Those of them that run in virtual time, from a seed. */
+const SIMULATED = 'packages/*/test/**/*.sim.test.ts';
 const DUCKDB = 'packages/query/test/duckdb/*.test.ts';
 const testsIn = (folder: string): string => `packages/taosd/test/${folder}/**/*.test.ts`;
 
@@ -116,13 +118,18 @@ const FULL_ONLY = [
 const SLOW =
   /\/packages\/(?:sim|query\/test\/duckdb|taosd\/test\/(?:hosts|model|packaging|releases))\//u;
 
-/** Starts the slow files first, so that no core is idle while the last of them ends. */
+/**
+ * Starts the slow files first, so that no core is idle while the last of them ends. Simulated files
+ * run in the order of their names, because a replay must repeat the order of a process.
+ */
 class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const sorted = await super.sort(files);
+    const isSimulated = ({ project }: TestSpecification): boolean => project.name === 'simulated';
+    const simulated = files.filter(isSimulated).sort((a, b) => (a.moduleId < b.moduleId ? -1 : 1));
+    const sorted = await super.sort(files.filter((file) => !isSimulated(file)));
     const isSlow = ({ project, moduleId }: TestSpecification): boolean =>
       project.name !== 'unit' && SLOW.test(moduleId);
-    return [...sorted.filter(isSlow), ...sorted.filter((file) => !isSlow(file))];
+    return [...sorted.filter(isSlow), ...simulated, ...sorted.filter((file) => !isSlow(file))];
   }
 }
 
@@ -164,8 +171,15 @@ const nodeProjects = [
   {
     name: 'features',
     include: [FEATURES],
-    exclude: [...END_TO_END, ...LONG, DUCKDB],
+    exclude: [...END_TO_END, ...LONG, SIMULATED, DUCKDB],
     ...inProcess,
+    isolate: false,
+  },
+  {
+    name: 'simulated',
+    include: [SIMULATED],
+    ...inProcess,
+    runner: 'packages/testkit/src/simulation/runner.ts',
     isolate: false,
   },
   { name: 'duckdb', include: [DUCKDB], ...inProcess },

@@ -1,7 +1,7 @@
 // Which projects of vitest.config.ts run together. It imports nothing, since .ci/run reads it before the installation.
 
 const QUICK = ['unit', 'console', 'isolated', 'smoke'];
-const EXTENDED = ['long', 'features', 'duckdb', 'e2e', 'releases'];
+const EXTENDED = ['long', 'features', 'simulated', 'duckdb', 'e2e', 'releases'];
 
 /** The tiers of `npm test` and the `test:*` scripts. */
 export const TIERS = {
@@ -14,7 +14,7 @@ export const TIERS = {
 
 /** The parts of `.ci/run full`. Each must end within 40 minutes on two cores. */
 export const PARTS = {
-  features: { projects: [...QUICK, 'features'] },
+  features: { projects: [...QUICK, 'features', 'simulated'] },
   searches: { projects: ['long'] },
   // All 50,000 cases would take half an hour, since they share one thread.
   'duckdb-1': { projects: ['duckdb'], env: { TDNODE_SEED: '0', TDNODE_CASES: '25000' } },

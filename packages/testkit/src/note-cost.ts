@@ -17,8 +17,9 @@ function childSeconds(): number {
 }
 
 function cpuSeconds(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1e6 + childSeconds();
+  // The simulation replaces `process.cpuUsage`.
+  const { userCPUTime, systemCPUTime } = process.resourceUsage();
+  return (userCPUTime + systemCPUTime) / 1e6 + childSeconds();
 }
 
 const cpuAtStart = cpuSeconds();

@@ -29,6 +29,10 @@ export interface SimulationFigures {
 export interface Simulation {
   /** Runs work that takes real time, while no simulated time passes. */
   alone<T>(work: () => Promise<T>): Promise<T>;
+  /** Stops time, and resolves with the function that lets it pass again. */
+  hold(): Promise<() => void>;
+  /** What has happened so far. */
+  figures(): SimulationFigures;
   /** Stops time for good. */
   end(): SimulationFigures;
 }
@@ -54,11 +58,19 @@ export function simulate(seed: number): Simulation {
   simulateImports(queue);
   module.syncBuiltinESMExports();
 
+  const figures = (): SimulationFigures => ({
+    virtualMs: queue.nowMs,
+    tasks: queue.tasksRun,
+    packets,
+    trace: trace.copy().digest('hex'),
+  });
   return {
     alone: (work) => queue.alone(work),
+    hold: () => new Promise((held) => void queue.alone(() => new Promise<void>(held))),
+    figures,
     end() {
       queue.end();
-      return { virtualMs: queue.nowMs, tasks: queue.tasksRun, packets, trace: trace.digest('hex') };
+      return figures();
     },
   };
 }
