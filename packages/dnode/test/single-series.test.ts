@@ -1,7 +1,7 @@
 /** Frequent selects share the check behind the warning about several tables in one group. */
 import { Coordinator } from '@tdnode/coordinator';
 import { allRowsOf, startCluster } from '@tdnode/testcluster';
-import { ManualClock, NO_FAILOVER, sql } from '@tdnode/testkit';
+import { ManualClock, sql } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 
 const CONTEXT = { user: 'root', password: '', pathDb: 'd', dialect: 3, clientAddress: '127.0.0.1' };
@@ -11,7 +11,7 @@ const FREQUENT = 20;
 const PERIOD_MS = 5000;
 
 async function withDevices() {
-  const { first } = await startCluster({ dnodes: 1, settings: NO_FAILOVER });
+  const { first } = await startCluster({ dnodes: 1 });
   const addTable = (name: string, dev: number) =>
     sql(first, `insert into d.${name} using d.m tags (${dev}, 0) values (now, 1) (now + 1s, 2)`);
   await sql(first, 'create database d vgroups 1');

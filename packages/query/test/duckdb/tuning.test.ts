@@ -4,7 +4,7 @@
  */
 import { SqlType, TaosError, seededRandom } from '@tdnode/common';
 import { allRowsOf, LocalCluster } from '@tdnode/testcluster';
-import { isFull, NO_FAILOVER, sql } from '@tdnode/testkit';
+import { isFull, sql } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import {
   ALL_GREATEST,
@@ -93,7 +93,7 @@ const firstSeeds = Array.from({ length: DATA_SETS }, (_, i) => FIRST + i * CASES
 
 test.each(firstSeeds)('settings, with the cases from %i', { timeout: 900_000 }, async (first) => {
   const settings = { maxVgroupsPerDb: 3, minTablesPerVnode: 4, tableIncStepPerVnode: 4 };
-  const cluster = new LocalCluster({ settings: { ...settings, queryTimeout: 60, ...NO_FAILOVER } });
+  const cluster = new LocalCluster({ settings: { ...settings, queryTimeout: 60 } });
   await cluster.join();
   const instance = await openDuckDB();
   const duck = await connectTo(instance);
