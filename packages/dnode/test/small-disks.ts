@@ -1,6 +1,6 @@
 /** A cluster on disks of a few MiB, and rows of a known size for it. */
 import { startCluster, type LocalCluster, type LocalDnode } from '@tdnode/testcluster';
-import { NO_FAILOVER, endPoint, objectsOf, sql } from '@tdnode/testkit';
+import { endPoint, objectsOf, sql } from '@tdnode/testkit';
 
 export const MIB = 1024 ** 2;
 export const T0 = 1_700_000_000_000;
@@ -13,7 +13,6 @@ export async function startOnDisks(
   more: Record<string, number> = {},
 ): Promise<LocalCluster> {
   const settings = {
-    ...NO_FAILOVER,
     numOfMnodes: 1,
     balance: 0,
     dropGrace: 86_400,

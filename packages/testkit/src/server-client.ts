@@ -15,8 +15,8 @@ export interface SqlResponse {
 export const WITH_POSTGRES = { postgresHost: '127.0.0.1' };
 
 /**
- * Settings for a cluster that a test keeps busy, and in which no host fails. By default, a dnode
- * whose event loop is starved for 1.2 s counts as lost, which fails the statements that use it.
+ * Settings for a busy cluster that cannot run in a `*.sim.test.ts`, and in which no host fails. In
+ * real time, a dnode whose event loop is starved for 1.2 s counts as lost, which fails statements.
  */
 export const NO_FAILOVER = { electionTimeout: 10_000 };
 

@@ -1,7 +1,7 @@
 /** Queries that have returned rows, and still read a vnode when it moves. */
 import { ErrorCode } from '@tdnode/common';
 import { startCluster, type LocalDnode } from '@tdnode/testcluster';
-import { sql, until, NO_FAILOVER } from '@tdnode/testkit';
+import { sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 
 const BEGIN = 1_600_000_000_000;
@@ -11,7 +11,7 @@ const ROWS_PER_STATEMENT = 1000;
 const VGROUP = 2;
 const WAITING = 'queries still read the old vnode on dnode 2';
 /** With room in `tempDir`, a paused query would read its vnode to the end. */
-const SETTINGS = { ...NO_FAILOVER, numOfMnodes: 1, balance: 0, maxTmpDirGB: 0 };
+const SETTINGS = { numOfMnodes: 1, balance: 0, maxTmpDirGB: 0 };
 
 /** Two dnodes, of which the second has the only vnode. */
 async function open(settings = {}) {

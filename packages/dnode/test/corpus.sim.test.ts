@@ -1,7 +1,6 @@
 /** Any dnode serves any statement. */
 import { startCluster } from '@tdnode/testcluster';
 import { expect, test } from 'vitest';
-import { NO_FAILOVER } from '@tdnode/testkit';
 import { readAreas, readDisputed, replay } from '../../coordinator/test/corpus.ts';
 
 /**
@@ -19,7 +18,7 @@ const OF_ONE_DNODE = new Set([
 ]);
 
 test('the corpus passes with statements sent round-robin to three dnodes', async () => {
-  const { first, dnodes } = await startCluster({ dnodes: 3, settings: NO_FAILOVER });
+  const { first, dnodes } = await startCluster({ dnodes: 3 });
   const disputed = readDisputed();
   const failures: string[] = [];
   for (const area of readAreas().values()) {

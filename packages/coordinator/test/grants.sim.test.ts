@@ -1,24 +1,27 @@
 /** Grants on tables and views, `insert`, limited tokens, and users without rights. Each test has the database `d` anew. */
 import { connect } from '@tdnode/client';
-import { startCluster, startDnode } from '@tdnode/testcluster';
-import { NO_FAILOVER, WITH_POSTGRES, until } from '@tdnode/testkit';
-import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { startCluster, startDnode, type LocalCluster, type LocalDnode } from '@tdnode/testcluster';
+import { WITH_POSTGRES, until } from '@tdnode/testkit';
+import { beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { logIn } from '../../postgres/test/logins.ts';
 import { TmqClient } from '../../websocket/test/tmq-client.ts';
 import { Login, NO_RIGHTS, NO_TABLE, PASSWORD, createUser } from './login.ts';
 
-const cluster = await startCluster({
-  dnodes: 2,
-  settings: { ...WITH_POSTGRES, ...NO_FAILOVER, numOfMnodes: 1 },
-});
+let cluster: LocalCluster;
 /** It has no mnode, and root's changes go to the other dnode. */
-const dnode = cluster.dnodes[1]!;
-const root = new Login(cluster.first, 'root');
+let dnode: LocalDnode;
+let root: Login;
 const T = 1_700_000_000_000;
 const NORTH = "d.m with site = 'north'";
 
 const userWith = (...grants: string[]) => createUser(dnode, 'u', ...grants);
 const valuesFor = (login: Login, table = 'm') => login.column(`select v from ${table}`);
+
+beforeAll(async () => {
+  cluster = await startCluster({ dnodes: 2, settings: { ...WITH_POSTGRES, numOfMnodes: 1 } });
+  dnode = cluster.dnodes[1]!;
+  root = new Login(cluster.first, 'root');
+});
 
 beforeEach(async () => {
   for (const name of await root.names('show users'))

@@ -1,11 +1,11 @@
 /** A select by tag finds its table, whatever has happened to the vnode's history. */
 import { Level, encodeChanges } from '@tdnode/contracts';
 import { copyFiles, putVnodeBack, startCluster } from '@tdnode/testcluster';
-import { NO_FAILOVER, endPoint, objectsOf, sql, until } from '@tdnode/testkit';
+import { endPoint, objectsOf, sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { prepareTakeOver, scheduleTakeOver } from '../src/take-over/take-over.ts';
 
-const SETTINGS = { ...NO_FAILOVER, sqlDialect: 3, numOfMnodes: 1, balance: 0 };
+const SETTINGS = { sqlDialect: 3, numOfMnodes: 1, balance: 0 };
 
 /** The tables `t0` to `t7` have the tag `k` of their number. `t0` is in vgroup 2. */
 async function createTables(dnode, options = '') {

@@ -1,14 +1,6 @@
 /** Splits and `balance database` on several dnodes, while clients write and read. */
 import { startCluster, type LocalDnode } from '@tdnode/testcluster';
-import {
-  MeterLoad,
-  NO_FAILOVER,
-  createMeters,
-  expectEqualReplicas,
-  isFull,
-  sql,
-  until,
-} from '@tdnode/testkit';
+import { MeterLoad, createMeters, expectEqualReplicas, isFull, sql, until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { vgroups } from './vgroups.ts';
 
@@ -22,7 +14,7 @@ async function loadOn(dnodes: readonly LocalDnode[], tables: number): Promise<Me
 test('no statement fails or sees a wrong count while a replicated vgroup becomes four', async () => {
   const { first, dnodes } = await startCluster({
     dnodes: 3,
-    settings: { ...NO_FAILOVER, splitGrace: 5 },
+    settings: { splitGrace: 5 },
   });
   await sql(first, 'create database d replica 3 quorum 2');
   await createMeters(first, 'd', 100);
@@ -35,7 +27,7 @@ test('no statement fails or sees a wrong count while a replicated vgroup becomes
 });
 
 test('balance database turns 1,000 and 200 tables into four even vgroups, under load', async () => {
-  const cluster = await startCluster({ settings: { ...NO_FAILOVER, maxVgroupsPerDb: 2 } });
+  const cluster = await startCluster({ settings: { maxVgroupsPerDb: 2 } });
   const { first, dnodes } = cluster;
   await sql(first, 'create database d');
   await createMeters(first, 'd', 1200);

@@ -1,7 +1,7 @@
 /** Statements that work on every replica, while a vnode moves to another dnode. */
 import type { VnodeService } from '@tdnode/contracts';
 import { rowsOf, startCluster } from '@tdnode/testcluster';
-import { NO_FAILOVER, sql, until } from '@tdnode/testkit';
+import { sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { Coordinator } from '../src/coordinator.ts';
 
@@ -9,7 +9,7 @@ const CONTEXT = { user: 'root', password: '', pathDb: 'd', signal: undefined, cl
 
 /** Runs a statement. Its vgroup moves between the lookup of its replicas and the work on them. */
 async function runDuringMove(text: string) {
-  const settings = { ...NO_FAILOVER, balance: 0, numOfMnodes: 1 };
+  const settings = { balance: 0, numOfMnodes: 1 };
   const { first, dnodes } = await startCluster({ dnodes: 2, settings });
   await sql(first, 'create database d');
   await sql(first, 'create table d.t (ts timestamp, v int)');

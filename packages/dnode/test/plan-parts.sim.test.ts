@@ -2,7 +2,7 @@
 import { Level } from '@tdnode/contracts';
 import { Coordinator } from '@tdnode/coordinator';
 import { allRowsOf, startCluster, type LocalDnode } from '@tdnode/testcluster';
-import { NO_FAILOVER, sql, until } from '@tdnode/testkit';
+import { sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { outcomeOf } from './outcome.ts';
 
@@ -23,7 +23,7 @@ const QUERIES = [
 ];
 
 async function clusterWith(dnodes: number, rows: number, replica = 1) {
-  const settings = { ...(replica === 1 && NO_FAILOVER), sqlDialect: 3, balance: 0 };
+  const settings = { sqlDialect: 3, balance: 0 };
   const cluster = await startCluster({ dnodes, settings });
   const { first } = cluster;
   await sql(first, `create database d keep 36500 replica ${replica} vgroups 3`);

@@ -1,7 +1,7 @@
 /** A condition on tags reaches only the vgroups that can match, and never misses one. */
 import { Level } from '@tdnode/contracts';
 import { startCluster, type ClusterOptions, type LocalDnode } from '@tdnode/testcluster';
-import { NO_FAILOVER, sql, until } from '@tdnode/testkit';
+import { sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { outcomeOf, uncached } from './outcome.ts';
 
@@ -10,7 +10,7 @@ const DEVICES = Array.from({ length: 12 }, (_, i) => i);
 const TAGS = 'serial binary(8), site int, n nchar(4), big bigint unsigned, f float, x double';
 
 async function clusterWith(options: ClusterOptions = {}, vgroups = 3) {
-  const settings = { ...NO_FAILOVER, sqlDialect: 3, numOfMnodes: 3, balance: 0 };
+  const settings = { sqlDialect: 3, numOfMnodes: 3, balance: 0 };
   const cluster = await startCluster({ ...options, settings });
   const { first } = cluster;
   await sql(first, `create database d keep 36500 replica 1 vgroups ${vgroups}`);

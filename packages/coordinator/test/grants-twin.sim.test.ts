@@ -4,7 +4,7 @@
  */
 import { connect } from '@tdnode/client';
 import { startCluster, startDnode, type LocalDnode } from '@tdnode/testcluster';
-import { Dice, NO_FAILOVER, WITH_POSTGRES, isFull } from '@tdnode/testkit';
+import { Dice, WITH_POSTGRES, isFull } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { logIn } from '../../postgres/test/logins.ts';
 import { SocketClient } from '../../websocket/test/websocket-client.ts';
@@ -274,7 +274,7 @@ async function openProbe(dnode: LocalDnode, login: Login) {
   };
 }
 
-/** The views have no twin: the user's is not granted, and is tested in grants.test.ts. */
+/** The views have no twin: the user's is not granted, and is tested in grants.sim.test.ts. */
 async function rebuildTwin(twin: Login, model: Model): Promise<void> {
   await twin.run('drop database if exists d', ...SCHEMA.slice(0, 2));
   await twin.run(...model.permitted.map(insertOf), ...(model.hasNotes ? NORMAL_TABLE : []));
@@ -283,7 +283,7 @@ async function rebuildTwin(twin: Login, model: Model): Promise<void> {
 test.each(SEEDS)('seed %i', async (seed) => {
   const cluster = await startCluster({
     dnodes: 2,
-    settings: { ...WITH_POSTGRES, ...NO_FAILOVER, numOfMnodes: 1 },
+    settings: { ...WITH_POSTGRES, numOfMnodes: 1 },
   });
   const twinDnode = await startDnode(WITH_POSTGRES, cluster.clock);
   const [root, twin] = [new Login(cluster.first, 'root'), new Login(twinDnode, 'root')];

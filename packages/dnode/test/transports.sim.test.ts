@@ -1,7 +1,7 @@
 /** The ways in which writes and fragments reach their vnodes, as the metrics count them. */
 import { BUILD_LEVEL, Level } from '@tdnode/contracts';
 import { startCluster, type LocalDnode } from '@tdnode/testcluster';
-import { NO_FAILOVER, sql, until } from '@tdnode/testkit';
+import { sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { startWorker } from './local-worker.ts';
 
@@ -16,7 +16,7 @@ async function start(level: number, replica = 1) {
   const cluster = await startCluster({
     dnodes: 3,
     level,
-    settings: { ...NO_FAILOVER, maxVgroupsPerDb: 12 },
+    settings: { maxVgroupsPerDb: 12 },
   });
   const { first } = cluster;
   await sql(first, `create database d keep 36500 vgroups 12 replica ${replica}`);

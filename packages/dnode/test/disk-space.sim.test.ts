@@ -45,7 +45,11 @@ test('a shortage gives up the oldest of any kind, and no more than it needs', as
   await run(cluster, 'flush database d', 'flush database c', 'drop table d.a');
   await run(cluster, `delete from d.b where ts >= ${T0}`, 'flush database d');
   await run(cluster, 'create topic rows as select * from feed.s');
-  await load(first, 'feed.t', 2 * ROWS_PER_MIB);
+  // WAL files of the same millisecond are given up together.
+  for (let from = 0; from < 2 * ROWS_PER_MIB; from += ROWS_PER_MIB / 2) {
+    await load(first, 'feed.t', ROWS_PER_MIB / 2, from);
+    await cluster.advance(1);
+  }
   await run(cluster, 'flush database feed');
   await run(cluster, 'drop database c');
   await run(cluster, 'drop table d.e');

@@ -2,7 +2,7 @@
 import { Level } from '@tdnode/contracts';
 import { Sdb } from '@tdnode/mnode';
 import { startCluster } from '@tdnode/testcluster';
-import { NO_FAILOVER, endPoint, isFull, objectsOf, sql, until } from '@tdnode/testkit';
+import { endPoint, isFull, objectsOf, sql, until } from '@tdnode/testkit';
 import { visitIntactRecords } from '@tdnode/wal';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ARCHIVING, clock, instant, newTarget } from './backup-setup.ts';
@@ -18,7 +18,7 @@ const nameOf = (n) => `${'n'.repeat(175)}${1e6 + n}`;
 
 /** The mnode is on the first dnode, and the vnodes are on the others. */
 async function clusterOf(dnodes, settings, level?) {
-  const common = { ...NO_FAILOVER, numOfMnodes: 1, balance: 0, sqlDialect: 3, ...settings };
+  const common = { numOfMnodes: 1, balance: 0, sqlDialect: 3, ...settings };
   const backupTarget = `file://${newTarget()}`;
   const cluster = await startCluster({
     dnodes: 0,

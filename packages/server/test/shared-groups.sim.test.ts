@@ -3,7 +3,7 @@
  * that reads the WAL must give each of them its own rows.
  */
 import { startCluster, type LocalDnode } from '@tdnode/testcluster';
-import { NO_FAILOVER, expectEqualReplicas, sql, until } from '@tdnode/testkit';
+import { expectEqualReplicas, sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { HttpStream } from '../../http/test/http-stream.ts';
 import { startPair, withBackups } from '../../pipes/test/pair.ts';
@@ -56,7 +56,7 @@ async function startScraper(dnode: LocalDnode, options = ''): Promise<Scraper> {
 }
 
 test('a split beside scrapes and a pipe, and a kill after it', async () => {
-  const { plant, centre } = await startPair({ settings: NO_FAILOVER });
+  const { plant, centre } = await startPair({});
   const scraper = await startScraper(plant);
   await sql(centre, 'create database mirror');
   await sql(plant, 'create pipe p from database d to centre.mirror');

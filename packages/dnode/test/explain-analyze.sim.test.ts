@@ -3,7 +3,7 @@ import { POSTGRES_DIALECT } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
 import { Coordinator } from '@tdnode/coordinator';
 import { allRowsOf, startCluster, type LocalDnode } from '@tdnode/testcluster';
-import { NO_FAILOVER, sql } from '@tdnode/testkit';
+import { sql } from '@tdnode/testkit';
 import { expect, test, vi } from 'vitest';
 
 const START_MS = 1_700_000_000_000;
@@ -15,7 +15,7 @@ const RANKS_BY_TABLE =
   'select sum(r) from (select rank() over (partition by tbname order by v) as r from m)';
 
 async function dnodeWith(rows: number): Promise<LocalDnode> {
-  const settings = { ...NO_FAILOVER, sqlDialect: 3, balance: 0 };
+  const settings = { sqlDialect: 3, balance: 0 };
   const { first } = await startCluster({ dnodes: 2, settings });
   await sql(first, 'create database d keep 36500 vgroups 2');
   await sql(first, 'create table d.m (ts timestamp, v int) tags (dev int)');

@@ -5,7 +5,7 @@
 import { MnodeClient } from '@tdnode/client';
 import { ErrorCode } from '@tdnode/common';
 import { startCluster, type LocalCluster } from '@tdnode/testcluster';
-import { Dice, NO_FAILOVER, isFull, sql, until } from '@tdnode/testkit';
+import { Dice, isFull, sql, until } from '@tdnode/testkit';
 import { afterEach, expect, test, vi } from 'vitest';
 import { GrantedLeases } from '../src/mnode/granted-leases.ts';
 import { MnodeRouter } from '../src/mnode/mnode-router.ts';
@@ -56,8 +56,8 @@ function selectsOf({ t, g }): [user: string, text: string][] {
   ];
 }
 
-async function filledCluster(hasFaults = false): Promise<LocalCluster> {
-  const settings = { numOfMnodes: 3, sqlDialect: 3, ...(!hasFaults && NO_FAILOVER) };
+async function filledCluster(): Promise<LocalCluster> {
+  const settings = { numOfMnodes: 3, sqlDialect: 3 };
   const cluster = await startCluster({ dnodes: 3, settings });
   const rows = (i) => `d.t${i} using d.m tags (${i}, 1) values (${START_MS}, ${i})`;
   for (const text of [
@@ -102,7 +102,7 @@ async function disturb(cluster: LocalCluster, dice: Dice): Promise<void> {
 /** Returns the first stale read, if any, and otherwise how many reads were compared. */
 async function search(seed: number, events: string[], hasFaults: boolean) {
   const dice = new Dice(seed);
-  const cluster = await filledCluster(hasFaults);
+  const cluster = await filledCluster();
   const oracles = cluster.dnodes.map(uncached);
   const threads = cluster.dnodes.flatMap((one) => [one.core, startWorker(one)]);
   if (hasFaults) {
