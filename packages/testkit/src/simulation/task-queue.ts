@@ -79,8 +79,12 @@ export class TaskQueue {
     this.idleMs += Math.max(0, task.dueMs - this.nowMs);
     this.nowMs = Math.max(this.nowMs, task.dueMs) + TASK_MS;
     this.tasksRun++;
-    task.run();
-    if (this.#state === 'running') realSetImmediate(this.#turn);
+    try {
+      task.run();
+    } finally {
+      // Under Vitest, the process outlives an uncaught error.
+      if (this.#state === 'running') realSetImmediate(this.#turn);
+    }
   };
 
   #takeFirst(): Task {
