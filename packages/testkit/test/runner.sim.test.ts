@@ -20,6 +20,11 @@ test('a socket that is made first and connected later is simulated', async () =>
   expect(received.join('')).toBe('hello');
 });
 
+test('ports are used again before they run out', () => {
+  const ports = Array.from({ length: 30_000 }, () => new Socket().localPort);
+  expect(ports.filter((port) => port > 65_535)).toEqual([]);
+});
+
 test('a real connection is refused', () => {
   const server = createServer().listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());

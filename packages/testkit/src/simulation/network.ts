@@ -5,6 +5,7 @@ import net from 'node:net';
 import { SimulatedSocket, socketError, type Wire } from './socket.ts';
 
 const FIRST_EPHEMERAL_PORT = 40_000;
+const LAST_PORT = 65_535;
 
 /** The parameters of `connect` and `listen`: a port or options, then perhaps a host, and a listener. */
 type Address = [number | { readonly port?: number | string }, ...unknown[]];
@@ -15,10 +16,10 @@ export function simulateNetwork(wire: Wire): void {
   const servers = new Map<number, net.Server>();
   const ports = new WeakMap<net.Server, number>();
   const accepted = channel('net.server.socket');
-  let nextPort = FIRST_EPHEMERAL_PORT;
+  const freePorts = ephemeralPorts(servers);
 
   function newClientSocket(): SimulatedSocket {
-    const socket = new SimulatedSocket(wire, { local: nextPort++, remote: 0 });
+    const socket = new SimulatedSocket(wire, { local: freePorts.next().value, remote: 0 });
     return Object.assign(socket, { connect: (...address: Address) => dial(socket, address) });
   }
 
@@ -48,7 +49,7 @@ export function simulateNetwork(wire: Wire): void {
   }
 
   function listen(this: net.Server, ...address: Address): net.Server {
-    const port = portOf(address) || nextPort++;
+    const port = portOf(address) || freePorts.next().value;
     listenOnce(this, 'listening', address);
     // An HTTP server would measure these two in real time.
     Object.assign(this, { headersTimeout: 0, requestTimeout: 0 });
@@ -87,6 +88,13 @@ export function simulateNetwork(wire: Wire): void {
   Object.defineProperty(net.Server.prototype, 'listening', { get: isListening });
   closeInOrder('closeIdleConnections');
   closeInOrder('closeAllConnections');
+}
+
+/** Yields the ports on which no server listens, and begins again after the last. */
+function* ephemeralPorts(servers: ReadonlyMap<number, net.Server>): Generator<number, never> {
+  for (;;)
+    for (let port = FIRST_EPHEMERAL_PORT; port <= LAST_PORT; port++)
+      if (!servers.has(port)) yield port;
 }
 
 /** Node.js makes the sockets of its pipes with options, and those stay real. */
