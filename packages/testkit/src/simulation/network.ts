@@ -1,10 +1,11 @@
-/** Replaces `net.connect` and listening servers with simulated sockets. No real port is opened. */
+/** Replaces `net.connect`, `new net.Socket()` and listening servers with simulated sockets. No real port is opened. */
 import { channel } from 'node:diagnostics_channel';
 import http from 'node:http';
 import net from 'node:net';
 import { SimulatedSocket, socketError, type Wire } from './socket.ts';
 
 const FIRST_EPHEMERAL_PORT = 40_000;
+const LAST_PORT = 65_535;
 
 /** The parameters of `connect` and `listen`: a port or options, then perhaps a host, and a listener. */
 type Address = [number | { readonly port?: number | string }, ...unknown[]];
@@ -15,10 +16,19 @@ export function simulateNetwork(wire: Wire): void {
   const servers = new Map<number, net.Server>();
   const ports = new WeakMap<net.Server, number>();
   const accepted = channel('net.server.socket');
-  let nextPort = FIRST_EPHEMERAL_PORT;
+  const freePorts = ephemeralPorts(servers);
+
+  function newClientSocket(): SimulatedSocket {
+    const socket = new SimulatedSocket(wire, { local: freePorts.next().value, remote: 0 });
+    return Object.assign(socket, { connect: (...address: Address) => dial(socket, address) });
+  }
 
   function connect(...address: Address): SimulatedSocket {
-    const near = new SimulatedSocket(wire, { local: nextPort++, remote: portOf(address) });
+    return dial(newClientSocket(), address);
+  }
+
+  function dial(near: SimulatedSocket, address: Address): SimulatedSocket {
+    near.remotePort = portOf(address);
     listenOnce(near, 'connect', address);
     queue.after(wire.latencyMs(), () => {
       const server = servers.get(near.remotePort);
@@ -39,7 +49,7 @@ export function simulateNetwork(wire: Wire): void {
   }
 
   function listen(this: net.Server, ...address: Address): net.Server {
-    const port = portOf(address) || nextPort++;
+    const port = portOf(address) || freePorts.next().value;
     listenOnce(this, 'listening', address);
     // An HTTP server would measure these two in real time.
     Object.assign(this, { headersTimeout: 0, requestTimeout: 0 });
@@ -70,11 +80,36 @@ export function simulateNetwork(wire: Wire): void {
     return { address: '127.0.0.1', family: 'IPv4', port: ports.get(this) ?? 0 };
   }
 
+  replaceSocketClass(newClientSocket);
   Object.assign(net, { connect, createConnection: connect });
+  // In Node.js 20, agents keep the function that `net` had at first.
+  Object.assign(http.Agent.prototype, { createConnection: connect });
   Object.assign(net.Server.prototype, { listen, close, address: addressOf });
   Object.defineProperty(net.Server.prototype, 'listening', { get: isListening });
   closeInOrder('closeIdleConnections');
   closeInOrder('closeAllConnections');
+}
+
+/** Yields the ports on which no server listens, and begins again after the last. */
+function* ephemeralPorts(servers: ReadonlyMap<number, net.Server>): Generator<number, never> {
+  for (;;)
+    for (let port = FIRST_EPHEMERAL_PORT; port <= LAST_PORT; port++)
+      if (!servers.has(port)) yield port;
+}
+
+/** Node.js makes the sockets of its pipes with options, and those stay real. */
+function replaceSocketClass(newSocket: () => SimulatedSocket): void {
+  const Socket = new Proxy(net.Socket, {
+    construct: (real, options, target): object =>
+      options.length === 0 ? newSocket() : Reflect.construct(real, options, target),
+  });
+  Object.assign(net.Socket.prototype, { connect: refuseRealConnection });
+  Object.assign(net, { Socket });
+}
+
+/** A real connection, as of `tls.connect`, would reach whatever has the port outside the simulation. */
+function refuseRealConnection(): never {
+  throw new Error('a simulated process cannot open a real connection');
 }
 
 /** An HTTP server lists its connections by real time. This makes it destroy them in the order of their ports. */
