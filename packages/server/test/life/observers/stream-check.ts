@@ -115,12 +115,13 @@ export class StreamCheck {
     const { live, now } = this.#reference;
     for (const partition of new Set(live.map((table) => this.#partitionOf(table)))) {
       const rows = this.#rowsIn(partition);
-      for (const window of cut(rows).filter((one) => isClosed?.(one, now, rows) ?? true)) {
+      for (const window of cut(rows)) {
+        for (const part of days === undefined ? partsOf(window) : [])
+          this.#slotOf(partition, part.from).partial.add(value(part, rows));
+        if (isClosed?.(window, now, rows) === false) continue;
         const slot = this.#slotOf(partition, window.from);
         slot.selected = value(window, rows);
         slot.earlier.add(slot.selected);
-        for (const part of days === undefined ? partsOf(window) : [])
-          this.#slotOf(partition, part.from).partial.add(value(part, rows));
       }
     }
   }
@@ -149,16 +150,17 @@ export class StreamCheck {
   /** From the start of the window before a session, state or event window to the start of the one after it. */
   #reachOf(partition: string, start: number): Span {
     const slots = [...this.#slots.values()].filter((slot) => slot.partition === partition);
-    const bounds = (['selected', 'stored'] as const).map((side) => {
-      const starts = slots.filter((slot) => slot[side] !== undefined).map((slot) => slot.start);
-      const from = Math.max(...starts.filter((other) => other < start));
-      return { from, to: Math.min(...starts.filter((other) => other > start)) };
-    });
+    const startsOf = (side: 'selected' | 'stored'): number[] =>
+      slots.filter((slot) => slot[side] !== undefined).map((slot) => slot.start);
+    const [selected, stored] = [startsOf('selected'), startsOf('stored')];
+    const before = (starts: number[]): number => Math.max(...starts.filter((one) => one < start));
+    const after = (starts: number[]): number => Math.min(...starts.filter((one) => one > start));
     // A kept result may cover several of the select's windows, so the wider bounds count.
-    return {
-      from: Math.min(...bounds.map(({ from }) => from)),
-      to: Math.max(...bounds.map(({ to }) => to)),
-    };
+    const from = Math.min(before(selected), before(stored));
+    const to = Math.max(after(selected), after(stored));
+    if (selected.includes(start)) return { from, to };
+    // A late row has joined this window to an earlier one. It stays if that one begins within a kept result.
+    return { from: Math.max(...stored.filter((one) => one <= from)), to };
   }
 
   /** The tables whose rows a partition's results may include. */
