@@ -13,6 +13,8 @@ export interface Cut extends WindowRange {
   readonly partition: string;
   /** Windows that end earlier are history that the stream leaves out. */
   readonly historyEnd: number;
+  /** Whether two windows can have rows of the same time, as those of merged tables with different states. */
+  readonly canShareTimes: boolean;
 }
 
 /** The first window of a partition that has no result yet, because it is open. */

@@ -14,6 +14,11 @@ export class PartitionRecut {
    * then left undone, and needs a select that begins exactly there.
    */
   isStraddled = false;
+  /**
+   * A window reaches the cut's end, so another late row has joined it to the stored one there. The
+   * select has seen only a part of it. The rest of the cut is left undone, and needs a later end.
+   */
+  isOverrun = false;
   /** The changed windows that are left out, because a stored one has counted their rows. */
   readonly skipped: number[] = [];
   readonly #starts: StoredStarts;
@@ -38,6 +43,7 @@ export class PartitionRecut {
     for (const [at, window] of windows.entries()) {
       const { start, end } = window;
       this.isStraddled ||= start < this.cut.from && end > this.cut.from;
+      this.isOverrun ||= this.#isInCut(start) && end >= this.cut.end && !this.cut.canShareTimes;
       if (!this.#isInCut(start) || end < this.cut.historyEnd) continue;
       const open = this.#asOpen(this.cut.partition, window);
       this.open ??= open;
@@ -83,7 +89,7 @@ export class PartitionRecut {
   }
 
   #isInCut(start: number): boolean {
-    return !this.isStraddled && start >= this.cut.from && start < this.cut.end;
+    return !this.isStraddled && !this.isOverrun && start >= this.cut.from && start < this.cut.end;
   }
 }
 

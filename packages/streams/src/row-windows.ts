@@ -91,10 +91,21 @@ export class RowWindows {
   async #note(outcome: RecutOutcome, pass: Pass): Promise<void> {
     for (const [partition, reason] of outcome.failures) pass.failures.set(partition, reason);
     for (const window of outcome.skipped) pass.skipped.push(window);
-    for (const { cut, isStraddled, open } of outcome.partitions) {
+    for (const { cut, isStraddled, isOverrun, open } of outcome.partitions) {
       if (isStraddled) await this.#recut([cut], pass);
+      else if (isOverrun) await this.#recutFurther(cut, pass);
       else this.#noteOpen(cut, open);
     }
+  }
+
+  /** Doubles the changed times each time, so that a long window needs few attempts. */
+  async #recutFurther(cut: Cut, pass: Pass): Promise<void> {
+    const { query, changed } = pass.scope;
+    const times = timeArithmetic(query.parts.planEnvironment.precision);
+    const lengthMs = times.toMs(cut.end) - times.toMs(changed.from) + 1;
+    const end = Math.min(times.fromMs(times.toMs(cut.end) + lengthMs), endOfTime(query.parts));
+    const scope = { ...pass.scope, changed: { from: changed.from, end } };
+    await this.#recut(await this.#cutsOf([cut.partition], scope), { ...pass, scope });
   }
 
   /** Searches for the partitions whose values make the select fail, and corrects the others. */
@@ -194,6 +205,7 @@ export class RowWindows {
         from,
         end: around.get(partition)?.secondAfter ?? endOfTime(query.parts),
         historyEnd: skipsHistory && start === undefined ? firstEnd : -Infinity,
+        canShareTimes: kind !== 'session' && !query.partitions.areTables,
       };
     });
   }
