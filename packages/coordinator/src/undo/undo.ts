@@ -179,9 +179,10 @@ async function undoRows(
   const hasRollup = effect.verb === 'delete' && rollups.length > 0;
   if (lostVgIds.length === 0 && (hasRollup || counts.total >= effect.rows)) return [];
   const where = lostVgIds.length === 0 ? 'the vgroups' : `vgroup ${lostVgIds.join(', ')}`;
-  return [
-    `only ${counts.total} of ${effect.rows} rows were found: ${where} could not keep the others, because of a full or damaged disk, or a restore`,
-  ];
+  const lost = `only ${counts.total} of ${effect.rows} rows were found: ${where} could not keep the others, because of a full or damaged disk, or a restore`;
+  // The mnode may have listed a statement whose dnode never learned of that, and so kept no rows.
+  const otherwise = '; or the statement lost contact with the mnode, and then failed or warned';
+  return [counts.total === 0 && lostVgIds.length === 0 ? lost + otherwise : lost];
 }
 
 /** Returns a warning for each continuous query that does not follow by itself. */
