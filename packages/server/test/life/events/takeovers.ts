@@ -41,12 +41,14 @@ async function bringBack(world: World, lost: LocalDnode[]): Promise<void> {
 
 /** A vgroup of the load, with the hosts of its two replicas. */
 async function pickPair(world: World, dice: Dice) {
-  const vgroup = dice.pick(await world.list(`show ${LOAD_DB}.vgroups`))!;
-  const hostOf = (role: string): LocalDnode => {
-    const column = [1, 2].find((number) => vgroup[`v${number}_status`] === role)!;
-    return world.cluster.dnodes[Number(vgroup[`v${column}_dnode`]) - 1]!;
+  const { vgId, tables } = dice.pick(await world.list(`show ${LOAD_DB}.vgroups`))!;
+  const vnodes = (await world.read('show cluster vnodes')).filter(([id]) => id === vgId);
+  const dnodes = await world.read('show dnodes');
+  const hostOf = (wanted: string): LocalDnode => {
+    const [, dnodeId] = vnodes.find(([, , , role]) => role === wanted)!;
+    const [, address] = dnodes.find(([id]) => id === dnodeId)!;
+    return world.dnodes.find((dnode) => endPoint(dnode) === address)!;
   };
-  const { vgId, tables } = vgroup;
   return { vgId, tables, leader: hostOf('master'), follower: hostOf('slave') };
 }
 

@@ -166,12 +166,17 @@ export class StreamCheck {
   /** The tables whose rows a partition's results may include. */
   #contributorsTo(partition: string): Table[] {
     const { by } = this.#meaning;
+    // A query cannot tell whether a table without a closed window has left results to the next of its name.
+    if (by === 'tbname' && this.#meaning.days === undefined)
+      return this.#reference.tables.filter(({ name }) => name === partition);
     if (by === 'tbname') return lineOf(this.#reference.lastNamed(partition));
     return this.#reference.tables.filter(({ sites }) => by === 'nothing' || sites.has(partition));
   }
 
   #founderOf(partition: string): Table | undefined {
-    return this.#meaning.by === 'tbname' ? this.#contributorsTo(partition).at(-1) : undefined;
+    return this.#meaning.by === 'tbname'
+      ? lineOf(this.#reference.lastNamed(partition)).at(-1)
+      : undefined;
   }
 
   #partitionOf({ name, site }: Table): string {
