@@ -10,6 +10,9 @@ export const KEEP_DAYS = 6;
 /** How far back rows are written and corrected. */
 export const WRITTEN_DAYS = 3;
 
+/** With this value of the option `update`, a NULL does not replace a stored value. */
+const MERGING_UPDATE = 2;
+
 /** Both ends are included. */
 export interface Span {
   readonly from: number;
@@ -80,7 +83,7 @@ export class Reference {
   update: number;
   replicas = 3;
   wasRestored = false;
-  /** Oldest first. */
+  /** Those of one name are in the order in which they have had it. */
   readonly tables: Table[] = [];
   /** The rows that the last event has given new values. */
   written: TableRow[] = [];
@@ -171,15 +174,17 @@ export class Reference {
       if (one.state === 'dropped') one.state = 'purged';
   }
 
-  /** Gives a dropped table the rows and marks of the table that has continued it, which ends. */
-  merge(table: Table, successor: Table): void {
-    for (const row of successor.rows.values()) this.put(table, row);
+  /** Gives a dropped table the rows and marks of the table that has continued it, which is dropped in its place. */
+  merge(table: Table, successor: Table, state: 'dropped' | 'purged'): void {
+    for (const row of successor.rows.values()) {
+      const kept = this.update === MERGING_UPDATE ? table.rows.get(row.ts)?.spare : undefined;
+      this.put(table, { ...row, spare: row.spare ?? kept ?? null });
+    }
     for (const site of successor.sites) table.sites.add(site);
     for (const mark of this.marks) if (mark.table === successor) mark.table = table;
-    successor.state = 'purged';
-    successor.rows.clear();
+    successor.state = state;
     // The table that is back must count as the last of its name.
-    this.tables.splice(this.tables.indexOf(successor), 1);
+    this.tables.push(...this.tables.splice(this.tables.indexOf(table), 1));
   }
 
   retag(table: Table, site: string): void {

@@ -101,6 +101,7 @@ export const RULES = {
   undoComparesValues: {
     manual: ['write/undo.md', 'A later write of the very same values is undone'],
   },
+  successorsMayStay: { manual: ['write/undo.md', 'the successors stay in `show dropped`'] },
   topicsDeliverWrites: { manual: ['automate/topics.md', 'restored rows are not delivered'] },
 } satisfies Record<string, Rule>;
 

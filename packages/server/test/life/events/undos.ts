@@ -56,8 +56,24 @@ async function undo(world: World, change: Change): Promise<void> {
   for (const { id } of undoneWith(change, world.reference))
     expect(warning).toMatch(new RegExp(`later changes.*\\b${id}\\b`, 'u'));
   change.wasTried = true;
+  if (change.kind === 'tables') await mergeSuccessors(world, change.tables);
   if (bringBack(world.reference, change)) world.reference.changes.delete(change);
   else expect(warning, 'what did not come back').not.toBe('');
+}
+
+/** Follows the rule `successorsMayStay`. */
+async function mergeSuccessors(world: World, tables: Iterable<Table>): Promise<void> {
+  const { reference } = world;
+  const listed = await world.list('show dropped');
+  for (const table of tables) {
+    const successor = reference.lastNamed(table.name)!;
+    if (successor === table) continue;
+    const entries = listed.filter(({ kind, name }) => kind === 'table' && name === table.name);
+    const others = reference.tables.filter(
+      (one) => one !== table && one.name === table.name && one.state === 'dropped',
+    );
+    reference.merge(table, successor, entries.length > others.length ? 'dropped' : 'purged');
+  }
 }
 
 /** The later updates of rows that an undo reverts, as by the rule `undoComparesValues`. */
@@ -84,8 +100,6 @@ function bringBack(reference: Reference, change: Change): boolean {
       return true;
     case 'tables':
       for (const table of change.tables) {
-        const holder = reference.lastNamed(table.name)!;
-        if (holder !== table) reference.merge(table, holder);
         table.state = 'live';
         reference.unmark('drop', table);
         reference.noteWrite(spanOf(table));

@@ -69,7 +69,9 @@ export const QUERIES = {
   diskAccounts: {
     lags: true,
     open: (world) => async () => {
-      const hasChanges = (await world.list('show dropped')).some(({ db }) => db !== LOAD_DB);
+      const hasChanges = (await world.list('show dropped')).some(
+        (one) => one['db_name'] !== LOAD_DB,
+      );
       const unused = hasChanges ? ['in_progress'] : ['in_progress', 'undo'];
       for (const { purpose, bytes } of await world.list('show cluster space')) {
         const name = String(purpose);

@@ -139,8 +139,12 @@ export class StreamCheck {
       site: by === 'site' ? partition : undefined,
       selectFails: Number.isNaN(selected),
     };
-    if (days === undefined)
-      return { ...place, interval: undefined, reach: this.#reachOf(partition, start) };
+    if (days === undefined) {
+      const windows = this.#reachOf(partition, start);
+      const { before } = neighboursOf(windows, this.#rowsIn(partition));
+      const from = readsNeighbours ? (before?.ts ?? -Infinity) : windows.from;
+      return { ...place, interval: undefined, reach: { from, to: windows.to } };
+    }
     const interval = { from: start, to: start + days * DAY - 1 };
     const { before, after } = neighboursOf(interval, this.#rowsIn(partition));
     const reach = { from: before?.ts ?? -Infinity, to: after?.ts ?? Infinity };
