@@ -43,6 +43,11 @@ export class StoredStarts {
     return this.#starts[this.#countUpTo(time)] ?? Infinity;
   }
 
+  /** The stored starts after a new window's first row, up to its last. */
+  within({ start, end }: RowWindow): number[] {
+    return this.#starts.slice(this.#countUpTo(start), this.#countUpTo(end));
+  }
+
   /** Whether the stored window that contains `time` has lost rows. */
   hasLoss(time: number, losses: readonly Loss[]): boolean {
     const start = this.#startAt(time);

@@ -24,10 +24,11 @@ export class PartitionRecut {
   readonly #starts: StoredStarts;
   readonly #changedFrom: number;
   readonly #asOpen: OpenTest;
-  /** The new windows that are only what a loss has left of stored ones: the end of each, by its start. */
-  readonly #remnants = new Map<number, number>();
-  /** The new windows that take the place of several stored ones, in the same form. */
-  readonly #mergers = new Map<number, number>();
+  /** The starts of the new windows that are only what a loss has left of stored ones. */
+  readonly #remnants = new Set<number>();
+  /** The starts of stored windows that lie within a remnant, and of those within another new window. */
+  readonly #joinedToRemnants = new Set<number>();
+  readonly #merged = new Set<number>();
 
   constructor(cut: Cut, starts: StoredStarts, changedFrom: number, asOpen: OpenTest) {
     this.cut = cut;
@@ -48,8 +49,10 @@ export class PartitionRecut {
       const open = this.#asOpen(this.cut.partition, window);
       this.open ??= open;
       if (open !== undefined) continue;
-      if (this.#lacksRows(window, windows[at + 1], losses)) this.#remnants.set(start, end);
-      else if (losses.length > 0 && this.#starts.after(start) <= end) this.#mergers.set(start, end);
+      const isRemnant = this.#lacksRows(window, windows[at + 1], losses);
+      if (isRemnant) this.#remnants.add(start);
+      for (const stored of this.#starts.within(window))
+        (isRemnant ? this.#joinedToRemnants : this.#merged).add(stored);
       const repeatsRows = this.#remnants.has(start) && !this.#starts.has(start);
       if (!repeatsRows) byStart.set(start, window);
       else if (end >= this.#changedFrom) this.skipped.push(start);
@@ -67,13 +70,13 @@ export class PartitionRecut {
     // No change has reached it, so there is nothing to report either.
     if (start < this.#changedFrom && this.hasLoss(start, losses)) return false;
     // A late row may have joined it to a remnant, which is not stored. Its rows would then be in no result.
-    if (isWithin(start, this.#remnants)) return false;
+    if (this.#joinedToRemnants.has(start)) return false;
     return this.#isInCut(start);
   }
 
   hasLoss(start: number, losses: readonly Loss[]): boolean {
     // A result that stayed beside the one that includes it would count its rows twice.
-    if (isWithin(start, this.#mergers)) return false;
+    if (this.#merged.has(start)) return false;
     return this.#starts.hasLoss(start, losses);
   }
 
@@ -91,10 +94,4 @@ export class PartitionRecut {
   #isInCut(start: number): boolean {
     return !this.isStraddled && !this.isOverrun && start >= this.cut.from && start < this.cut.end;
   }
-}
-
-/** Whether a time lies in one of the windows, after its start. */
-function isWithin(time: number, endsByStart: ReadonlyMap<number, number>): boolean {
-  for (const [start, end] of endsByStart) if (start < time && time <= end) return true;
-  return false;
 }
