@@ -116,7 +116,7 @@ const FULL_ONLY = [
 
 /** Files that may take a minute or more. Without timings, Vitest starts the largest first, and many of these are small. */
 const SLOW =
-  /\/packages\/(?:sim|query\/test\/duckdb|taosd\/test\/(?:hosts|model|packaging|releases))\//u;
+  /\/packages\/(?:sim|server\/test\/life|query\/test\/duckdb|taosd\/test\/(?:hosts|model|packaging|releases))\//u;
 
 /**
  * Starts the slow files first, so that no core is idle while the last of them ends. Simulated files

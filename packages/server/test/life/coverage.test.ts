@@ -24,9 +24,9 @@ const TOUR = words(`
 /** These change no stored rows, tags or results. */
 const HARMLESS = words(`
   alterAccount alterAlert alterCluster alterInflow alterLocal alterSource alterToken alterUser
-  checkPipe createAccount createAlert createDnode createIndex createTable createToken createUser createView describe
+  checkPipe createAccount createAlert createDnode createIndex createTable createToken createView describe
   dropAccount dropAlert dropConsumerGroup dropIndex dropInflow dropStream dropToken dropTopic
-  dropTransfer dropUser dropView explain explainBalance explainChange explainDrop grant kill
+  dropTransfer dropUser dropView explain explainBalance explainChange explainDrop kill
   resetQueryCache revoke select show showCreateDatabase showCreateRollup showCreateTable
   showCreateUser showCreateView showTags subscribe use verifyBackup
 `);

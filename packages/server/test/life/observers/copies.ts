@@ -50,6 +50,13 @@ export const COPIES = {
     async open(world, name) {
       const { reference } = world;
       const written = new Map<Table, Set<string>>();
+      // A table shares its copy with those that it continues, and with a successor that was merged into it.
+      const sharersOfCopy = (table: Table): Table[] => [
+        ...lineOf(table),
+        ...reference.tables.filter(
+          (other) => other.state !== 'live' && other.predecessor === table,
+        ),
+      ];
       await createPipe(world, name, '');
       return async () => {
         await repairIfAsked(world, name);
@@ -61,7 +68,7 @@ export const COPIES = {
         const isKnown = ([site, ...row]: readonly unknown[]): boolean =>
           reference.tables
             .filter((table) => table.site === site)
-            .flatMap(lineOf)
+            .flatMap(sharersOfCopy)
             .some((table) => written.get(table)?.has(row.join()));
         const unknown = found.filter((row) => !isKnown(row));
         const missing = wanted.filter((row) => !lines.has(row.join()));
