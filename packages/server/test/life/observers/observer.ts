@@ -1,7 +1,7 @@
 /** What an observer is. */
 import type { World } from '../world.ts';
 
-/** How many results were compared, and how many of those would have been refused if they were off by one. */
+/** How many results were compared, and how many of those would have been refused if they were wrong. */
 export interface Tally {
   compared: number;
   couldFail: number;

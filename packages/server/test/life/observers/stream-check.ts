@@ -15,6 +15,9 @@ import { neighboursOf, partsOf, type Cutter, type Window } from '../windows.ts';
 import { literal } from '../world.ts';
 import type { Tally } from './observer.ts';
 
+/** A comparison could fail if it refuses a result that is off by this. With 1, that could be an earlier result. */
+const WRONG_BY = 0.37;
+
 /** What a continuous query computes, in the reference's terms. */
 export interface StreamMeaning {
   readonly by: 'tbname' | 'site' | 'nothing';
@@ -68,7 +71,7 @@ export class StreamCheck {
     const faults = [...this.#slots.values()].flatMap((slot) => {
       const allowed = allowedIn(slot, licenceAt(this.#placeOf(slot)));
       const isAllowed = (result?: number): boolean => allowed.some((one) => isClose(one, result));
-      if (!isAllowed((slot.stored ?? 0) + 1)) tally.couldFail++;
+      if (!isAllowed((slot.stored ?? 0) + WRONG_BY)) tally.couldFail++;
       if (isAllowed(slot.stored)) return [];
       return `${slot.partition} at ${literal(slot.start)} has ${slot.stored} instead of ${allowed.map(String).join(' or ')}`;
     });
