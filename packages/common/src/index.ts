@@ -396,6 +396,8 @@ export { Input, type Intake } from './input/input.ts';
 export { InputClaim } from './input/input-claim.ts';
 export { isSameValue } from './block/same-value.ts';
 export { inPieces } from './in-pieces.ts';
+export { countBelow, positionIn, sortInSteps } from './ascending.ts';
+export { runInSlices, runSteps, type Steps } from './threads/steps.ts';
 export {
   MAX_LOAD_BYTES,
   type FileCache,
