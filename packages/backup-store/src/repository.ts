@@ -3,6 +3,7 @@
  * read is checked against its checksum.
  */
 import { crc32 } from 'node:zlib';
+import { yieldToEventLoop } from '@tdnode/common';
 import type { ImageFile } from '@tdnode/contracts';
 import type {
   ClusterBackup,
@@ -197,13 +198,17 @@ export class Repository {
     }
   }
 
-  /** Reads a small object into memory. */
+  /** Reads an object into memory. */
   async readAll(object: ObjectRef): Promise<Uint8Array<ArrayBuffer>> {
     const pieces: Uint8Array<ArrayBuffer>[] = [];
     for await (const piece of this.read(object)) pieces.push(piece);
     if (pieces.length === 1) return pieces[0]!;
     const bytes = new Uint8Array(object.size);
-    pieces.forEach((piece, i) => bytes.set(piece, i * READ_BYTES));
+    for (const [at, piece] of pieces.entries()) {
+      bytes.set(piece, at * READ_BYTES);
+      // The catalog of ten million tables has hundreds of megabytes.
+      await yieldToEventLoop();
+    }
     return bytes;
   }
 

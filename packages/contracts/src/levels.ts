@@ -283,6 +283,12 @@ export const Level = {
   typedStates: 40,
   /** For `explain analyze`, a part reports the rows, times and spills of its operators. */
   measuredParts: 40,
+  /** The mnode's checkpoint has format 2, which keeps the tables in files of pages. */
+  pagedCheckpoints: 40,
+  /** The children of a supertable that is undropped under another name are renamed in steps. */
+  stagedUndrops: 40,
+  /** System tables get a database's tables from the mnode in pages. */
+  tablePages: 40,
 } as const;
 
 /** The highest level that this build supports. */

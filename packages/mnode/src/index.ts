@@ -59,6 +59,7 @@ export { checkKeep, newOptions } from './catalog/db-options.ts';
 export { lastChangeOf, schemaChange, type SchemaDefinition } from './sdb/change-queue.ts';
 export {
   NO_MARKS,
+  emptyDb,
   isHidden,
   shownVgroups,
   schemaOfTable,
@@ -78,13 +79,17 @@ export {
   streamRecords,
   userRecords,
 } from './sdb/definitions.ts';
-export { childName } from './sdb/dropped.ts';
+export { childName, childPrefix } from './sdb/renamed-children.ts';
+export { FreeNames } from './sdb/free-names.ts';
+export { FrozenRecords } from './sdb/frozen-records.ts';
+export { OWN_SCHEMA } from './pages/table-groups.ts';
+export type { TableCursor, TableFilter, TableList } from './pages/table-list.ts';
+export { sortedUidsOf } from './pages/uid-order.ts';
 export { inflowResetRecords, restoredCopyRecords } from './pipes/restored-copies.ts';
 export { renumberedCopies } from './sdb/copies.ts';
 export { emptyFeed, type FeedState } from './sdb/feed-state.ts';
 export { notReady } from './sdb/refusals.ts';
 export { scratchStateInSlices } from './sdb/scratch.ts';
-export { takenNameOf } from './sdb/staged-tables.ts';
 export { levelInForce } from './sdb/state.ts';
 export { rollupAgainstSplit, rollupsOf, userTableCount } from './sdb/rollups.ts';
 export { storedIn, storedStatements, type StoredEntry } from './sdb/stored-statements.ts';

@@ -379,7 +379,10 @@ function copyFile(from: MemoryFileSystem, to: MemoryFileSystem, path: string): v
 test.each(seeds)(
   'acknowledged DDL survives crashes, partitions and frame loss, and ids are never reused (seed %i)',
   async (seed) => {
-    const sizes = seed % 2 === 0 ? { segmentBytes: 2048, checkpointAfterWalBytes: 1500 } : {};
+    const sizes =
+      seed % 2 === 0
+        ? { segmentBytes: 2048, checkpointAfterWalBytes: 1500, inlinePageBytes: 200 }
+        : {};
     const group = await MnodeGroup.of(3, seed, sizes);
     const { random } = group;
     const has = (chance: number): boolean => random.next() < chance;

@@ -1,7 +1,7 @@
 /** Counts the work that code does on plain data, so that tests can bound a cost without a clock. */
 
-/** Methods of `TableIndex` that pass over all tables without calling back. */
-const PASSES = new Set(['move', 'vgIdsOf', 'list']);
+/** Methods of `TableIndex` that may pass over all tables without calling back. */
+const PASSES = new Set(['locate', 'discardVgroup', 'childrenOf', 'list']);
 
 /**
  * `watch` returns a deep proxy of a value. Each read or write of a property, each step of an iterator

@@ -17,6 +17,9 @@ export const db = 'd';
 export const created = 1_600_000_000_000;
 export const fill = { room: 1000, current: 0 };
 /** The first uid of each sort of object. The supertable `s0` has all child tables. */
+/** A database whose first supertable is dropped. */
+export const SUPERTABLE_DROPPED = 'emptied';
+
 export const Uid = {
   supertable: 1,
   child: 10_000,
@@ -204,6 +207,14 @@ function clusterRecords(n) {
     ...tableRecords(n, 'carried', 2000),
     { kind: 'softDrop', db: 'carried', id: CARRIED_DB, name: '', droppedAt: created },
     { kind: 'openCarrier', id: CARRIED_DB },
+    ...tableRecords(n, SUPERTABLE_DROPPED, 3000),
+    {
+      kind: 'softDrop',
+      db: SUPERTABLE_DROPPED,
+      id: Uid.supertable,
+      name: 's0',
+      droppedAt: created,
+    },
   ];
 }
 

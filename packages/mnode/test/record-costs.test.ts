@@ -12,6 +12,7 @@ import { workCounter } from './counted.ts';
 import {
   CARRIED_DB,
   DROPPED_DB,
+  SUPERTABLE_DROPPED,
   Uid,
   created,
   db,
@@ -136,6 +137,7 @@ const CASES = {
     linear(() => drop('', 9)),
   ],
   softDropChildren: [linear((n) => ({ db, names: each(n, (i) => `t${i}`), droppedAt: created }))],
+  stageUndrop: [linear(() => ({ db: SUPERTABLE_DROPPED, id: Uid.supertable, name: 'back' }))],
   undrop: [
     linear(() => ({ db, id: Uid.dropped, name: 'back' })),
     linear(() => ({ db: '', id: DROPPED_DB, name: 'back' })),

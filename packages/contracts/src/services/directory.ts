@@ -2,6 +2,7 @@
 import { count, f64, list, maybe, nothing, string, struct, u32, type TypeOf } from '@tdnode/codec';
 import { call, service } from '../call.ts';
 import { Level } from '../levels.ts';
+import { MAX_LARGE_BYTES } from '../limits.ts';
 import type { Service } from '../service.ts';
 import { name, u32Array, vgId } from '../values.ts';
 
@@ -18,6 +19,33 @@ export type TagPage = TypeOf<typeof tagPage>;
 const assignedTag = struct({ uid: f64, schemaUid: f64, colId: count, valueHash: maybe(f64) });
 export type AssignedTag = TypeOf<typeof assignedTag>;
 
+/** Selects the child and normal tables of a database. A condition that is left out allows all. */
+const tableQuery = struct({
+  db: name,
+  /** With these, `like` is ignored. */
+  names: maybe(list(string)),
+  like: maybe(string),
+  /** The empty name stands for the normal tables. */
+  supertables: maybe(list(string)),
+  afterUid: f64,
+  limit: count,
+});
+export type TableQuery = TypeOf<typeof tableQuery>;
+
+const listedTable = struct({
+  name: string,
+  uid: f64,
+  vgId: count,
+  created: f64,
+  columns: count,
+  /** Empty for a normal table. */
+  supertable: string,
+  comment: maybe(string),
+  /** In days. */
+  ttl: maybe(count),
+});
+export type ListedTable = TypeOf<typeof listedTable>;
+
 const directoryCall = { since: Level.tagDirectory, isIdempotent: true };
 
 /** Served by the mnode leader. The caller checks the user's rights. */
@@ -28,6 +56,14 @@ export const directoryCalls = service('directory', {
     since: Level.readLeases,
     request: struct({ db: name, name, schemaUid: f64 }),
     response: list(struct({ name, uid: f64, vgId })),
+  }),
+  /** The first tables in the order of their uids. If there may be more, `next` is the next `afterUid`. */
+  listTables: call({
+    ...directoryCall,
+    since: Level.tablePages,
+    maxBytes: MAX_LARGE_BYTES,
+    request: tableQuery,
+    response: struct({ tables: list(listedTable), next: maybe(f64) }),
   }),
   /** The page that has this hash. */
   tagPage: call({ ...directoryCall, request: struct({ db: name, hash: u32 }), response: tagPage }),

@@ -31,8 +31,6 @@ export class OriginalGrants {
   readonly #original: DbState | undefined;
   /** Without that, the dropped ones that continue it, oldest first. A restored copy may have been dropped too. */
   readonly #dropped: readonly DroppedDatabase[];
-  /** By uid, in whole ms. */
-  #creationTimes: ReadonlyMap<number, number> | undefined;
 
   constructor(state: SdbState, { db, backup }: RestorePoint) {
     this.#state = state;
@@ -71,8 +69,7 @@ export class OriginalGrants {
     const source = this.#source;
     const databases = [this.#original ?? source, ...this.#dropped];
     if (!databases.some(({ name }) => name === grant.db)) return undefined;
-    this.#creationTimes ??= creationTimesIn(source);
-    const uid = this.#uidsOf(grant).find((one) => this.#creationTimes!.get(one) === grant.created);
+    const uid = this.#uidsOf(grant).find((one) => creationTimeOf(source, one) === grant.created);
     if (uid !== undefined) return uid;
     // A view has no uid, a purged table has lost it, and a table that was restored before has another.
     if (objectNamed(source, grant.table)?.created !== grant.created) return undefined;
@@ -102,9 +99,7 @@ export class OriginalGrants {
     const db = this.#original;
     if (db === undefined) return [];
     if (objectOfGrant(this.#state, grant) === undefined)
-      return [...db.dropped.values()]
-        .filter(({ name }) => name === grant.table)
-        .map(({ id }) => id);
+      return Array.from(db.dropped.values({ name: grant.table }), ({ id }) => id);
     const table = tableMeta(db, grant.table);
     return table === undefined ? [] : [table.uid];
   }
@@ -114,9 +109,9 @@ export class OriginalGrants {
   }
 }
 
-function creationTimesIn({ supertables, tables }: DbState): Map<number, number> {
-  const times = new Map<number, number>();
-  for (const { uid, created } of supertables.values()) times.set(uid, Math.floor(created));
-  tables.forEach((_name, at) => void times.set(tables.uid(at), Math.floor(tables.created(at))));
-  return times;
+/** In whole ms. Undefined if there is no such table or supertable. */
+function creationTimeOf({ schemaByUid, tables }: DbState, uid: number): number | undefined {
+  let created = schemaByUid.get(uid)?.created;
+  tables.locate([uid], (ordinal) => (created = tables.created(ordinal)));
+  return created === undefined ? undefined : Math.floor(created);
 }

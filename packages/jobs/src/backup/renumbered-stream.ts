@@ -1,7 +1,6 @@
 /** A continuous query under the uids that a restore gives to its tables. Pure. */
 import type { SourceLoss, StreamSource, StreamState } from '@tdnode/contracts';
-
-type NewUids = ReadonlyMap<number, number>;
+import type { NewUids } from './new-uids.ts';
 
 /** The uids of tables that are not restored are forgotten, since they may be those of others here. */
 export function renumberedStream(stream: StreamState, uids: NewUids): StreamState {

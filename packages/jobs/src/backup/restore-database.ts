@@ -6,10 +6,10 @@ import { databaseId } from '@tdnode/backup-store';
 import {
   Account,
   MS_PER_DAY,
-  inPieces,
   invalidOperation,
   timeArithmetic,
   isStateTableName,
+  runInSlices,
   sourceUidOf,
   stateTableName,
   type DbOptions,
@@ -25,7 +25,8 @@ import {
   type VgroupMarks,
 } from '@tdnode/contracts';
 import {
-  TABLES_PER_RECORD,
+  FreeNames,
+  OWN_SCHEMA,
   emptyFeed,
   renumberedCopies,
   expiryRecords,
@@ -45,7 +46,6 @@ import {
   movedViewRecord,
   streamRecords,
   ownKeepOf,
-  takenNameOf,
   vnodeConfig,
   rollupsOf,
   type Context,
@@ -56,17 +56,11 @@ import {
 } from '@tdnode/mnode';
 import { describePaused, describeStored, isTransferKind, parseView } from '@tdnode/sql';
 import type { Job } from '../jobs.ts';
-import { forEachInSlices } from '../table-slices.ts';
 import { restoredLoad, type NewVgroup, type NewVgroups } from '../vgroups/new-vgroups.ts';
 import { seedSchemas } from '../vgroups/seed-catalog.ts';
+import { UidPlan, type NewUids } from './new-uids.ts';
 import { sendImage, type RestorePart } from './restore-part.ts';
-import {
-  requireFreeNames,
-  nameInUse,
-  oldUids,
-  type RestoredTable,
-  type Selection,
-} from './restore-plan.ts';
+import { requireFreeNames, nameInUse, type RestoredTable, type Selection } from './restore-plan.ts';
 import { timeText, type RestorePoint } from './restore-point.ts';
 import { storableOptions } from './storable-options.ts';
 import { tableRecords, type TableCopy, type TableRecords } from './table-records.ts';
@@ -111,18 +105,18 @@ export class DatabaseRestore implements RestorePart {
   readonly #tableRecords: TableRecords[] = [];
   /** Undefined while no table is staged. */
   #stageId: number | undefined;
-  /** The new uids, by old uid. */
-  readonly #uids = new Map<number, number>();
+  /** Set once the tables are staged in an existing database. */
+  #freeNames: FreeNames | undefined;
+  #uids: NewUids = new Map();
   /** The feature level at the start. It applies to the whole restore, even if the cluster's rises. */
   readonly #level: number;
 
-  /** Throws if a name is in use. */
+  /** Throws if the name of the database is in use. */
   constructor(context: Context, job: Job, order: RestoreRequest) {
     this.#context = context;
     this.#job = job;
     this.#order = order;
     this.#check();
-    requireFreeNames(order.selection, order.target);
     this.#level = levelInForce(stateOf(context));
     this.#checkRollups();
     const backedUp = (order.target ?? order.point.db).options;
@@ -164,7 +158,7 @@ export class DatabaseRestore implements RestorePart {
   }
 
   get sourceIds(): number[] {
-    return [...new Set(this.#order.selection.tables.map(({ vgId }) => vgId))];
+    return [...this.#order.selection.counts.keys()];
   }
 
   get #replacesOriginal(): boolean {
@@ -196,14 +190,14 @@ export class DatabaseRestore implements RestorePart {
   /** Seeds and opens the vnodes. */
   async build(building: NewVgroups): Promise<void> {
     const { point, selection, name } = this.#order;
-    const byVgroup = new Map(point.db.vgroups.map(({ vgId }) => [vgId, [] as RestoredTable[]]));
-    await forEachInSlices(selection.tables, (table) => byVgroup.get(table.vgId)!.push(table));
-    const used = [...byVgroup].filter(([, tables]) => tables.length > 0);
-    for (const [vgId] of used) this.#job.totalBytes += point.sizeOf(point.sourceOf(vgId));
+    const used = point.db.vgroups.map(({ vgId }) => vgId).filter((id) => selection.counts.has(id));
+    for (const vgId of used) this.#job.totalBytes += point.sizeOf(point.sourceOf(vgId));
     const { replica, quorum } = this.#options;
     const places = building.place({
       db: { name, replica, isSpread: isSpread(this.#order.target ?? point.db) },
-      loads: used.map(([vgId, { length }]) => restoredLoad(length, point.sourceOf(vgId).files)),
+      loads: used.map((vgId) =>
+        restoredLoad(selection.counts.get(vgId)!, point.sourceOf(vgId).files),
+      ),
       least: quorum,
       purpose: 'restore',
     });
@@ -215,13 +209,11 @@ export class DatabaseRestore implements RestorePart {
     const vgroups = await this.#reserveIds(building, places);
     for (const schema of selection.schemas)
       this.#schemas.set(schema, { ...schema, uid: this.#uids.get(schema.uid)! });
-    used.forEach(([vgId], i) => this.#vgroups.set(vgId, vgroups[i]!));
+    used.forEach((vgId, i) => this.#vgroups.set(vgId, vgroups[i]!));
     this.#job.message = `reading ${name}`;
     const account = new Account(this.#context.pool);
     try {
-      await forEachWithinMemory(used, account, SEEDING, ([vgId, tables]) =>
-        this.#seed(vgId, tables),
-      );
+      await forEachWithinMemory(used, account, SEEDING, (vgId) => this.#seed(vgId));
     } finally {
       account.close();
     }
@@ -233,24 +225,20 @@ export class DatabaseRestore implements RestorePart {
     places: readonly (readonly number[])[],
   ): Promise<readonly NewVgroup[]> {
     const { point, selection } = this.#order;
-    const old = oldUids(selection);
     // Dnodes below this level need uids that keep their distances. That can double the next uid.
     const isDense = this.#level >= Level.restoredIds;
-    const offsetAt = (at: number): number => (isDense ? at : old[at]! - old[0]!);
-    const span = old.length === 0 ? 0 : offsetAt(old.length - 1) + 1;
-    const transfers = [...point.db.transfers.keys()];
-    const { vgroups, firstUid } = await building.reserve(places, span + transfers.length);
-    await forEachInSlices(old.keys(), (at) => this.#uids.set(old[at]!, firstUid + offsetAt(at)));
-    transfers.forEach((uid, at) => this.#uids.set(uid, firstUid + span + at));
+    const plan = new UidPlan(selection.oldUids, [...point.db.transfers.keys()], isDense);
+    const { vgroups, firstUid } = await building.reserve(places, plan.count);
+    this.#uids = plan.from(firstUid);
     return vgroups;
   }
 
   /** Encodes the tables and, if the cluster has the level for that, logs them. `records` cannot pause. */
   async stage(): Promise<void> {
     const { sdb } = this.#context;
-    const { point, selection, name: db } = this.#order;
+    const { point, selection, name: db, target } = this.#order;
     this.#job.message = `adding the tables of ${db}`;
-    for (const piece of inPieces(selection.tables, TABLES_PER_RECORD)) {
+    for await (const piece of selection.tables.pieces()) {
       this.#job.signal.throwIfAborted();
       const copies = piece
         .map((old) => this.#copyOf(old))
@@ -268,38 +256,40 @@ export class DatabaseRestore implements RestorePart {
         await sdb.propose([{ kind: 'stageTables', db, stage: this.#stageId, rows }]);
       }
     }
+    if (this.#stageId === undefined || target === undefined) return;
+    // Another leader may have discarded the stage.
+    this.#job.signal.throwIfAborted();
+    this.#freeNames = new FreeNames(target, { owner: sdb.state.stages.get(this.#stageId)! });
+    const taken = await runInSlices(this.#freeNames.checkAll());
+    if (taken !== undefined) throw nameInUse(taken);
   }
 
   /** Throws if the name of a table has been taken since the restore began. */
   #publishRecords(): SdbRecord[] {
     const { name: db, target, selection } = this.#order;
     if (this.#stageId === undefined) {
-      requireFreeNames(selection, target);
+      requireFreeNames(selection.schemas, selection.tables.all(), target);
       return this.#tableRecords.flatMap(({ tables }) => tables);
     }
     // Another leader may have discarded the stage.
     this.#job.signal.throwIfAborted();
-    const stage = stateOf(this.#context).stages.get(this.#stageId)!;
-    requireFreeNames({ ...selection, tables: [] }, target);
-    const taken = target && takenNameOf(stage, target);
+    requireFreeNames(selection.schemas, [], target);
+    const taken = this.#freeNames?.checkRest();
     if (taken !== undefined) throw nameInUse(taken);
     return [{ kind: 'publishTables', db, stage: this.#stageId }];
   }
 
-  async #seed(oldId: number, tables: readonly RestoredTable[]): Promise<void> {
-    const { point, name, target } = this.#order;
+  async #seed(oldId: number): Promise<void> {
+    const { point, name } = this.#order;
     const vgroup = this.#vgroups.get(oldId)!;
     const options = this.#options;
     await sendImage(this.#job, { point, oldId }, vgroup, options);
-    const renumbered: TableCopy[] = [];
-    await forEachInSlices(tables, (table) => renumbered.push(this.#copyOf(table)));
-    const content = { db: target, supertables: this.#supertables(), tables: renumbered };
-    await vgroup.select(seedSchemas(this.#context, content), renumbered);
+    const schemas = await this.#selectTables(oldId, vgroup);
     const counts = this.#counts;
     if (this.#level >= Level.restoreDigests) {
       this.#job.message = `checking ${name}`;
       const { digest, expiredRows } = await vgroup.digest(
-        this.#keptFrom(renumbered),
+        this.#keptFrom(schemas),
         (rows) => (this.#job.message = `checking ${name}: ${counts.rows + rows} rows read`),
       );
       this.#job.message = `reading ${name}`;
@@ -321,11 +311,28 @@ export class DatabaseRestore implements RestorePart {
     for (const uid of new Float64Array(missing.slice().buffer)) this.#missing.add(uid);
   }
 
+  /** Tells a seed its schemas and tables. Returns the schemas that have one of these. */
+  async #selectTables(oldId: number, vgroup: NewVgroup): Promise<Set<SchemaState>> {
+    const { selection, target } = this.#order;
+    const schemas = new Set<SchemaState>();
+    const tables = selection.tables.where({ vgId: oldId }).map((table) => {
+      const copy = this.#copyOf(table);
+      schemas.add(copy.schema);
+      return copy;
+    });
+    const normals: TableCopy[] = [];
+    for await (const piece of tables.where({ supertable: (uid) => uid === OWN_SCHEMA }).pieces())
+      normals.push(...piece);
+    const content = { db: target, supertables: this.#supertables(), tables: normals };
+    await vgroup.select(seedSchemas(this.#context, content), tables.pieces());
+    return schemas;
+  }
+
   /** By schema uid, the stored timestamp before which rows are older than `keep`. */
-  #keptFrom(tables: readonly RestoredTable[]): [uid: number, time: number][] {
+  #keptFrom(schemas: ReadonlySet<SchemaState>): [uid: number, time: number][] {
     const { precision } = this.#options;
     const now = this.#context.clock.now();
-    return Array.from(new Set(tables.map(({ schema }) => schema)), (schema) => [
+    return Array.from(schemas, (schema) => [
       schema.uid,
       timeArithmetic(precision).fromMs(
         Math.ceil(now - keepDaysOf(this.#options, ownKeepOf(schema)) * MS_PER_DAY),
@@ -511,7 +518,7 @@ export class DatabaseRestore implements RestorePart {
     const supertables = [...this.#schemas]
       .filter(([, { isStable }]) => isStable)
       .map(([old, { uid, name }]) => ({ oldUid: old.uid, uid, schemaUid: uid, name }));
-    const tables = selection.tables.map((old) => {
+    const tables = selection.tables.all().map((old) => {
       const { uid, name, schema } = this.#copyOf(old);
       return { oldUid: old.uid, uid, schemaUid: schema.uid, name };
     });

@@ -88,7 +88,6 @@ function holdersOf(state: SdbState, request: RestoreRequest, withGrants: boolean
   const { point, name: db, isWhole } = request;
   const originals = new OriginalGrants(state, point);
   const onDatabase = isWhole ? originals.onDatabase() : undefined;
-  let copies: ReadonlyMap<number | string, Copy> | undefined;
   return [...state.users.values()].flatMap((user) => {
     const { grants: ownGrants = [], tableGrants: ownTableGrants = [] } = user;
     const viewFits = new Set<ViewFit>();
@@ -109,7 +108,7 @@ function holdersOf(state: SdbState, request: RestoreRequest, withGrants: boolean
     if (whole !== undefined) grants = including(grants, { ...whole, db }, (one) => one.db === db);
     for (const original of safe) {
       const object = originals.objectOf(original);
-      const copy = object === undefined ? undefined : (copies ??= copiesOf(request)).get(object);
+      const copy = object === undefined ? undefined : copyOf(request, object);
       if (copy === undefined) continue;
       const grant = { ...original, db, table: copy.name };
       tableGrants = including(tableGrants, grant, (one) => coversSameRows(one, grant));
@@ -130,13 +129,15 @@ function holdersOf(state: SdbState, request: RestoreRequest, withGrants: boolean
   });
 }
 
-/** By the result of `OriginalGrants.objectOf`. */
-function copiesOf({ point, selection, isWhole }: RestoreRequest): Map<number | string, Copy> {
-  const copies = new Map<number | string, Copy>();
-  for (const schema of selection.schemas) copies.set(schema.uid, { name: schema.name, schema });
-  for (const table of selection.tables) copies.set(table.uid, table);
-  if (isWhole) for (const name of point.db.views.keys()) copies.set(name, { name });
-  return copies;
+/** `object` is a result of `OriginalGrants.objectOf`. */
+function copyOf(
+  { point, selection, isWhole }: RestoreRequest,
+  object: number | string,
+): Copy | undefined {
+  if (typeof object === 'string')
+    return isWhole && point.db.views.has(object) ? { name: object } : undefined;
+  const schema = selection.schemas.find(({ uid }) => uid === object);
+  return schema === undefined ? selection.tables.withUid(object) : { name: schema.name, schema };
 }
 
 /** Returns the same list if it has those rights already, as after a restore under the old name. */

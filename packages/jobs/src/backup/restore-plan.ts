@@ -5,10 +5,12 @@
 import {
   ErrorCode,
   TaosError,
-  exactText,
   invalidOperation,
   widensExactly,
   isStateTableName,
+  positionIn,
+  runInSlices,
+  sortInSteps,
   sourceUidOf,
   type Column,
 } from '@tdnode/common';
@@ -17,10 +19,12 @@ import {
   childName,
   nameTaken,
   schemaOfTable,
+  sortedUidsOf,
   type DbState,
   type SchemaState,
+  type TableCursor,
 } from '@tdnode/mnode';
-import { forEachInSlices } from '../table-slices.ts';
+import { JobTables } from '../table-slices.ts';
 
 /** A table to restore, with its original uid and vgroup. */
 export interface RestoredTable {
@@ -41,44 +45,58 @@ export interface Selection {
   readonly liveSupertable?: SchemaState;
   /** For a single table or supertable, the uid of its schema in the backup. */
   readonly oldSchemaUid?: number;
-  readonly tables: readonly RestoredTable[];
+  readonly tables: JobTables<RestoredTable>;
+  /** The numbers of those, by their vgroups in the backup. */
+  readonly counts: ReadonlyMap<number, number>;
+  /** The uids that the schemas and tables have in the backup, ascending. */
+  readonly oldUids: Float64Array;
 }
 
-/** Yields the tables that a database has now and that `isWanted` accepts, in order of creation. */
-export function* tablesOf(
-  source: DbState,
-  isWanted: (table: { readonly vgId: number; readonly schema: number }) => boolean,
-): Generator<RestoredTable> {
-  const list = source.tables.list();
-  const schemas = [...source.schemas];
-  for (let position = 0; position < list.length; position++) {
-    if (list.nameLength(position) < 0) continue;
-    const row = list.row(position);
-    if (!isWanted(row)) continue;
-    const { uid, vgId, created } = row;
-    const name = exactText(list.name(position)!);
-    yield { uid, vgId, name, created, schema: schemas[row.schema]! };
-  }
-  list.free();
+/** Returns a table of `source` as it is restored under its own name. */
+export function restoredTable(source: DbState, table: TableCursor): RestoredTable {
+  const { uid, vgId, text: name, created } = table;
+  return { uid, vgId, name, created, schema: source.schemaByUid.get(table.schemaUid)! };
 }
 
 /** Selects all schemas and tables of a database. */
 export async function selectAll(source: DbState): Promise<Selection> {
-  const all: RestoredTable[] = [];
-  const uids = new Set<number>();
-  await forEachInSlices(
-    tablesOf(source, () => true),
-    (table) => {
-      all.push(table);
-      uids.add(table.uid);
-    },
-  );
-  const tables: RestoredTable[] = [];
-  await forEachInSlices(all, (table) => {
+  const list = source.tables.list();
+  const hasStates = [...source.supertables.keys()].some(isStateTableName);
+  const uids = hasStates ? await runInSlices(sortedUidsOf(list)) : [];
+  const tables = new JobTables(list, (cursor) => {
+    const table = restoredTable(source, cursor);
     // Dropped tables are not restored, and so neither are their states.
-    if (!isStateTableName(table.name) || uids.has(sourceUidOf(table.name))) tables.push(table);
+    const isOrphan = isStateTableName(table.name) && positionIn(uids, sourceUidOf(table.name)) < 0;
+    return isOrphan ? undefined : table;
   });
-  return { schemas: [...source.schemaByUid.values()], tables };
+  return surveyed({ schemas: [...source.schemaByUid.values()], tables }, source.tables.size);
+}
+
+/**
+ * Completes a selection of at most `maxTables` tables in one pass. Throws if one of the new names is
+ * in use in `target`, or twice in the selection.
+ */
+async function surveyed(
+  selection: Omit<Selection, 'counts' | 'oldUids'>,
+  maxTables: number,
+  target?: DbState,
+): Promise<Selection> {
+  const { schemas, tables } = selection;
+  // A normal table shares its uid with its schema.
+  const supertables = schemas.filter(({ isStable }) => isStable);
+  const uids = new Float64Array(supertables.length + maxTables);
+  let count = 0;
+  for (const { uid } of supertables) uids[count++] = uid;
+  const counts = new Map<number, number>();
+  requireFreeNames(supertables, [], target);
+  for await (const piece of tables.pieces()) {
+    requireFreeNames(supertables, piece, target);
+    for (const { uid, vgId } of piece) {
+      uids[count++] = uid;
+      counts.set(vgId, (counts.get(vgId) ?? 0) + 1);
+    }
+  }
+  return { ...selection, counts, oldUids: await runInSlices(sortInSteps(uids.subarray(0, count))) };
 }
 
 /**
@@ -104,40 +122,31 @@ export async function selectOne(
   const supertable = source.supertables.get(name);
   if (supertable !== undefined) {
     const schema = { ...supertable, name: newName };
-    const children = tablesOf(source, (table) => table.schema === supertable.ordinal);
-    const tables: RestoredTable[] = [];
-    await forEachInSlices(children, ({ uid, vgId, name: oldName, created }) => {
-      const ownName = childName(oldName, name, newName);
+    const tables = new JobTables(source.tables.childrenOf(supertable.uid), (child) => {
+      const ownName = childName(child.text, name, newName);
       checkTableName(ownName);
-      tables.push({ uid, vgId, name: ownName, created, schema });
+      return { uid: child.uid, vgId: child.vgId, name: ownName, created: child.created, schema };
     });
-    return { schemas: [schema], oldSchemaUid: supertable.uid, tables };
+    const selection = { schemas: [schema], oldSchemaUid: supertable.uid, tables };
+    return surveyed(selection, supertable.tables, target);
   }
   const at = isSupertable ? -1 : source.tables.findText(name);
   if (at < 0)
     throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
       detail: `${source.name} had no ${isSupertable ? 'supertable' : 'table'} ${name} at that time`,
     });
-  const { tables: index } = source;
-  const table = {
-    uid: index.uid(at),
-    vgId: index.vgId(at),
-    name: newName,
-    created: index.created(at),
-  };
   const old = schemaOfTable(source, at);
   const liveSupertable = old.isStable ? target && successorOf(old, target) : undefined;
-  if (liveSupertable !== undefined) {
-    requireCompatible(old, liveSupertable);
-    return {
-      schemas: [],
-      liveSupertable,
-      oldSchemaUid: old.uid,
-      tables: [{ ...table, schema: liveSupertable }],
-    };
-  }
-  const schema = old.isStable ? old : { ...old, name: newName };
-  return { schemas: [schema], oldSchemaUid: old.uid, tables: [{ ...table, schema }] };
+  if (liveSupertable !== undefined) requireCompatible(old, liveSupertable);
+  const schema = liveSupertable ?? (old.isStable ? old : { ...old, name: newName });
+  const { uid, vgId, created } = source.tables.tableAt(at);
+  const table = { uid, vgId, name: newName, created, schema };
+  const tables = new JobTables(source.tables.list().near(uid), (one) =>
+    one.uid === uid ? table : undefined,
+  );
+  const schemas =
+    liveSupertable === undefined ? { schemas: [schema] } : { schemas: [], liveSupertable };
+  return surveyed({ ...schemas, oldSchemaUid: old.uid, tables }, 1, target);
 }
 
 /** The same supertable, which may have been renamed, or else the one that has its name. */
@@ -181,7 +190,8 @@ function requireCompatible(old: SchemaState, live: SchemaState): void {
 
 /** Throws if one of the new names is in use in `target`, or twice in the selection. */
 export function requireFreeNames(
-  { schemas, tables }: Selection,
+  schemas: readonly SchemaState[],
+  tables: readonly RestoredTable[],
   target: DbState | undefined,
 ): void {
   const supertables = new Set(schemas.filter(({ isStable }) => isStable).map(({ name }) => name));
@@ -197,14 +207,4 @@ export function nameInUse(name: string): TaosError {
   return new TaosError(ErrorCode.MND_TABLE_ALREADY_EXIST, undefined, {
     detail: `${name} exists, and a restore overwrites nothing; choose another name or database with: as <database>.<name>`,
   });
-}
-
-/** The uids that the selected schemas and tables have in the backup, in ascending order. */
-export function oldUids({ schemas, tables }: Selection): Float64Array {
-  // A normal table shares its uid with its schema.
-  const supertables = schemas.filter(({ isStable }) => isStable);
-  const uids = new Float64Array(supertables.length + tables.length);
-  supertables.forEach(({ uid }, at) => (uids[at] = uid));
-  tables.forEach(({ uid }, at) => (uids[supertables.length + at] = uid));
-  return uids.sort();
 }

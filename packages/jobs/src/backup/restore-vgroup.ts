@@ -26,10 +26,11 @@ import {
 } from '@tdnode/mnode';
 import { describeStored } from '@tdnode/sql';
 import type { Job } from '../jobs.ts';
+import { JobTables } from '../table-slices.ts';
 import { restoredLoad, type NewVgroup, type NewVgroups } from '../vgroups/new-vgroups.ts';
 import { seedSchemas } from '../vgroups/seed-catalog.ts';
 import { sendImage, type RestorePart } from './restore-part.ts';
-import { tablesOf, type RestoredTable } from './restore-plan.ts';
+import { restoredTable, type RestoredTable } from './restore-plan.ts';
 import { outOfReach, timeText, type RestorePoint } from './restore-point.ts';
 import { tableRecords } from './table-records.ts';
 
@@ -111,7 +112,9 @@ export class VgroupRestore implements RestorePart {
     if (successor !== undefined)
       throw this.#refusal(`vgroup ${successor.vgId} has replaced it already`);
     const saved = this.#tablesIn(this.point.db);
-    const elsewhere = db.tables.vgIdsOf(new Set(saved.map(({ uid }) => uid)));
+    const elsewhere = new Set<number>();
+    const savedUids = Float64Array.from(saved, ({ uid }) => uid).sort();
+    db.tables.locate(savedUids, (ordinal) => elsewhere.add(db.tables.uid(ordinal)));
     const lost = saved.flatMap((table) => {
       const schema = table.schema.isStable ? db.schemaByUid.get(table.schema.uid) : table.schema;
       // Since the restore point, a split has moved it, or it or its supertable was dropped.
@@ -132,7 +135,8 @@ export class VgroupRestore implements RestorePart {
   }
 
   #tablesIn(db: DbState): RestoredTable[] {
-    return [...tablesOf(db, ({ vgId }) => vgId === this.#lostId)];
+    const list = db.tables.list({ vgId: this.#lostId });
+    return new JobTables(list, (table) => restoredTable(db, table)).all();
   }
 
   async build(building: NewVgroups): Promise<void> {
@@ -156,7 +160,7 @@ export class VgroupRestore implements RestorePart {
       this.remarks.push(`it has ${copies} of its ${replica} replicas until more dnodes are online`);
     await sendImage(this.#job, { point, oldId }, vgroup, db.options);
     const content = { db, supertables: db.supertables.values(), tables: this.#requireSamePlan() };
-    await vgroup.select(seedSchemas(context, content), content.tables);
+    await vgroup.select(seedSchemas(context, content), inPieces(content.tables, TABLES_PER_RECORD));
     const { digest } = await vgroup.digest(
       [],
       (rows) => (this.#job.message = `checking vgroup ${vgroup.vgId}: ${rows} rows read`),

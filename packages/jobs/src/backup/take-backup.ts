@@ -9,12 +9,13 @@ import {
   type Repository,
   type StoredFile,
 } from '@tdnode/backup-store';
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, runInSlices, yieldToEventLoop } from '@tdnode/common';
 import { Level, type ImageFile } from '@tdnode/contracts';
 import {
+  FrozenRecords,
+  MNODE_VGID,
   databaseRecords,
   dbByName,
-  encodeBatch,
   levelInForce,
   stateOf,
   unavailabilityOf,
@@ -89,7 +90,7 @@ async function attemptBackup(
     job.message = `sending ${name}`;
     job.totalBytes += snapshots.reduce((sum, { size }) => sum + size, 0);
     const vgroups = await upload.snapshots(snapshots);
-    const catalog = await upload.bytes(1, 'catalog/', records, 0);
+    const catalog = await upload.catalog(await runInSlices(records.encode()));
     const wal = archives && { wal: continued ?? { archive: archiveId, seq: 0 } };
     const { sentBytes } = upload;
     const { isForArchive } = order;
@@ -142,7 +143,7 @@ async function takeSnapshots(
     DatabaseBackup,
     'dbId' | 'takenAt' | 'beganAt' | 'followsRewind' | 'tables' | 'catalogVersion' | 'catalogProof'
   > & {
-    readonly records: Uint8Array;
+    readonly records: FrozenRecords;
     readonly snapshots: readonly PinnedSnapshot[];
   }
 > {
@@ -166,7 +167,9 @@ async function takeSnapshots(
     });
   // Only this cluster's vnodes need the change queues. Without them, an unchanged catalog has
   // identical bytes.
-  const records = encodeBatch(databaseRecords(db).filter(({ kind }) => kind !== 'setChanges'));
+  const records = new FrozenRecords(
+    databaseRecords(db).filter((source) => !('kind' in source) || source.kind !== 'setChanges'),
+  );
   const followsRewind = archives?.rewound(name) !== undefined;
   const taken = {
     dbId: databaseId(sdb.state.clusterId, db),
@@ -178,6 +181,18 @@ async function takeSnapshots(
   const tables = userTableCount(db);
   await sdb.settled();
   return { ...taken, tables, records, snapshots };
+}
+
+/** Lets other work run after each `PIECE_BYTES`. */
+async function* withPauses(pieces: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
+  let bytes = 0;
+  for (const piece of pieces) {
+    yield piece;
+    bytes += piece.length;
+    if (bytes < PIECE_BYTES) continue;
+    bytes = 0;
+    await yieldToEventLoop();
+  }
 }
 
 /** Uploads the objects that the target lacks. */
@@ -214,8 +229,24 @@ class Upload {
       .sort((a, b) => a.vgId - b.vgId);
   }
 
+  /** Stores the pieces of a database's catalog as one object. */
+  async catalog(pieces: readonly Uint8Array[]): Promise<ObjectRef> {
+    const { repository, job, send } = this.#order;
+    const content = { name: 'catalog/', size: 0, crc: 0 };
+    for await (const piece of withPauses(pieces)) {
+      content.size += piece.length;
+      content.crc = crc32(piece, content.crc);
+    }
+    const object = repository.objectOf(this.#prefix, MNODE_VGID, content);
+    if (this.#stored.get(object.key) === object.size) return object;
+    await send(object.size);
+    await repository.store.put(object.key, object.size, withPauses(pieces), job.signal);
+    this.sentBytes += object.size;
+    return object;
+  }
+
   /** Stores bytes that are in memory, as the piece of `name` at `offset`. */
-  async bytes(vgId: number, name: string, bytes: Uint8Array, offset: number): Promise<ObjectRef> {
+  async #bytes(vgId: number, name: string, bytes: Uint8Array, offset: number): Promise<ObjectRef> {
     const { repository, send } = this.#order;
     const content = { name, size: bytes.length, crc: crc32(bytes) };
     const object = repository.objectOf(this.#prefix, vgId, content, offset);
@@ -248,7 +279,9 @@ class Upload {
   async #pieces(snapshot: PinnedSnapshot, file: ImageFile): Promise<ObjectRef[]> {
     const objects: ObjectRef[] = [];
     for await (const piece of this.#checked(snapshot, file, snapshot.read(file, PIECE_BYTES)))
-      objects.push(await this.bytes(snapshot.vgId, file.name, piece, objects.length * PIECE_BYTES));
+      objects.push(
+        await this.#bytes(snapshot.vgId, file.name, piece, objects.length * PIECE_BYTES),
+      );
     return objects;
   }
 

@@ -1,13 +1,15 @@
 import { stateSupertableName, systemClock } from '@tdnode/common';
 import { Level, MAX_WEIGHED_TABLES } from '@tdnode/contracts';
+import { emptyDb } from '@tdnode/mnode';
 import { expect, test, vi } from 'vitest';
 import { chooseTables } from './choose-tables.ts';
 
-const [DATA, EVENTS, STATES] = [0, 1, 2];
+/** The uids of the supertables, and what stands for that of a normal table. */
+const [DATA, EVENTS, STATES, NORMAL] = [2e6, 2e6 + 1, 2e6 + 2, undefined];
 const SUPERTABLES = ['data', 'events', stateSupertableName('hourly')];
 
 interface Table {
-  readonly schema: number;
+  readonly schema: number | undefined;
   readonly load?: number;
   readonly vgId?: number;
 }
@@ -18,10 +20,15 @@ function vgroupOf(
   tableOf: (uid: number) => Table,
   level: number = Level.tableLoads,
 ) {
-  const list = { length, nameLength: () => 1, row: (uid) => ({ uid, vgId: 2, ...tableOf(uid) }) };
-  const supertables = new Map(SUPERTABLES.map((name, ordinal) => [name, { name, ordinal }]));
-  const vgroup = { vgId: 2 };
-  const place = { db: { tables: { list: () => list }, supertables, vgroups: [vgroup] }, vgroup };
+  const db = emptyDb('d', 0, {});
+  const vgroup = { vgId: 2, tables: length };
+  db.vgroups.push(vgroup);
+  SUPERTABLES.forEach((name, at) => db.supertables.set(name, { name, uid: DATA + at }));
+  for (let uid = 0; uid < length; uid++) {
+    const { schema = uid, vgId = 2 } = tableOf(uid);
+    db.tables.add(Buffer.from(`t${uid}`), { uid, vgId, schemaUid: schema, created: 0 });
+  }
+  const place = { db, vgroup };
   const meter = { of: () => [{ bytes: 1000 }] };
   const tableLoads = vi.fn(async ({ uids }) => {
     const loads = uids.map((uid) => 1e6 * (tableOf(uid).load ?? 0));
@@ -47,46 +54,54 @@ const firstIsGiant = (uid: number): Table => ({ schema: DATA, load: uid === 0 ? 
 test("a device's tables stay together, in whichever order they were created", async () => {
   const halves = { bytes: 5050e6, byteShare: 0.5, writeShare: 0.5 };
   const byDevice = vgroupOf(200, (uid) => deviceTable(uid % 2 === 0));
-  expect(await byDevice.choose(2)).toEqual({ uids: new Set(range(100, 200)), ...halves });
+  expect(await byDevice.choose(2)).toEqual({ uids: Float64Array.from(range(100, 200)), ...halves });
   const bySupertable = vgroupOf(200, (uid) => deviceTable(uid < 100));
-  const uids = new Set([...range(50, 100), ...range(150, 200)]);
+  const uids = Float64Array.from([...range(50, 100), ...range(150, 200)]);
   expect(await bySupertable.choose(2)).toEqual({ uids, ...halves });
 });
 
 test('normal tables count, but neither state tables nor those of other vgroups', async () => {
   const tables = [
-    { schema: 7 },
-    { schema: 8 },
+    { schema: NORMAL },
+    { schema: NORMAL },
     { schema: STATES, load: 2 },
     { schema: DATA, vgId: 3 },
   ];
   const chosen = await vgroupOf(4, (uid) => tables[uid]!).choose(5);
-  expect(chosen).toMatchObject({ uids: new Set([1]), bytes: 1e6 });
+  expect(chosen).toMatchObject({ uids: Float64Array.from([1]), bytes: 1e6 });
   await expect(vgroupOf(3, (uid) => tables[uid + 1]!).choose(2)).rejects.toMatchObject({
     detail: 'vgroup 2 has fewer than two tables',
   });
 });
 
 test('tables weigh the same below the level, and if the vnode fails', async () => {
-  const byNumber = { uids: new Set(range(5, 10)), bytes: 500, byteShare: 0.5, writeShare: 0.5 };
+  const byNumber = {
+    uids: Float64Array.from(range(5, 10)),
+    bytes: 500,
+    byteShare: 0.5,
+    writeShare: 0.5,
+  };
   const old = vgroupOf(10, firstIsGiant, Level.tableLoads - 1);
   expect(await old.choose(2)).toEqual(byNumber);
   expect(old.tableLoads).not.toHaveBeenCalled();
 
   const { choose, tableLoads, warn } = vgroupOf(10, firstIsGiant);
-  expect((await choose(2)).uids).toEqual(new Set(range(1, 10)));
+  expect((await choose(2)).uids).toEqual(Float64Array.from(range(1, 10)));
   tableLoads.mockRejectedValue(new Error('no leader'));
   expect(await choose(2)).toEqual(byNumber);
   expect(warn).toHaveBeenCalledWith('MND', expect.stringContaining('no leader'));
 });
 
 test('a million tables are weighed in pages, and other work runs meanwhile', async () => {
-  const { choose, tableLoads } = vgroupOf(1e6, (uid) => ({ schema: uid % 2, load: 1 / (uid + 1) }));
+  const { choose, tableLoads } = vgroupOf(1e6, (uid) => ({
+    schema: DATA + (uid % 2),
+    load: 1 / (uid + 1),
+  }));
   const otherWork = vi.fn();
   setImmediate(otherWork);
   const { uids, byteShare } = await choose(4);
   expect(otherWork).toHaveBeenCalled();
   expect(Math.abs(byteShare - 0.25)).toBeLessThan(0.01);
-  expect(uids.size / 1e6).toBeCloseTo(0.25, 1);
+  expect(uids.length / 1e6).toBeCloseTo(0.25, 1);
   expect(tableLoads).toHaveBeenCalledTimes(Math.ceil(1e6 / MAX_WEIGHED_TABLES));
 });

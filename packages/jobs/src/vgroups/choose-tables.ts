@@ -2,21 +2,18 @@ import {
   errorMessageOf,
   invalidOperation,
   isStateTableName,
-  isTimeSliceOver,
-  yieldToEventLoop,
-  type Clock,
+  runInSlices,
+  sortInSteps,
   type VgId,
 } from '@tdnode/common';
 import { Level, MAX_WEIGHED_TABLES, type TableLoads } from '@tdnode/contracts';
 import { levelInForce, stateOf, type Context, type VgroupPlace } from '@tdnode/mnode';
 import { TABLES_PER_STEP, chooseRuns } from './choose-runs.ts';
 
-/** The kind of all normal tables. That of a child table is the ordinal of its supertable. */
-const NORMAL_TABLES = -1;
-
 /** The tables that a split moves, and their shares of the vgroup's bytes and recent writes. */
 export interface ChosenTables {
-  readonly uids: ReadonlySet<number>;
+  /** Ascending. */
+  readonly uids: Float64Array;
   /** An estimate of their size in files, with their share of the state tables. */
   readonly bytes: number;
   readonly byteShare: number;
@@ -26,7 +23,8 @@ export interface ChosenTables {
 /** A vgroup's tables, in order of creation. */
 interface Tables {
   readonly uids: Float64Array;
-  readonly kinds: Int32Array;
+  /** The uid of each table's supertable, or `OWN_SCHEMA`. */
+  readonly kinds: Float64Array;
   /** The state tables, which are not among `uids`. */
   readonly stateUids: Float64Array;
   /** The number of tables of each kind. */
@@ -48,13 +46,13 @@ export async function chooseTables(
   parts: number,
 ): Promise<ChosenTables> {
   const vgId = place.vgroup.vgId as VgId;
-  const tables = await runInSlices(context.clock, listTables(place));
+  const tables = await runInSlices(listTables(place));
   const { length } = tables.uids;
   if (length < 2)
     throw invalidOperation('vgroup cannot be split', `vgroup ${vgId} has fewer than two tables`);
   const loads = await loadsOf(context, vgId, tables.uids);
   const states = await loadsOf(context, vgId, tables.stateUids);
-  const chosen = await runInSlices(context.clock, choose(tables, loads, Math.min(parts, length)));
+  const chosen = await runInSlices(choose(tables, loads, Math.min(parts, length)), context.clock);
   const { db, vgroup } = place;
   const { meter } = context.cluster.planner;
   const weighed = loads.totalBytes + states.totalBytes;
@@ -63,29 +61,25 @@ export async function chooseTables(
 }
 
 function* listTables({ db, vgroup }: VgroupPlace): Generator<void, Tables> {
-  const list = db.tables.list();
-  const supertables = new Map(Array.from(db.supertables.values(), (one) => [one.ordinal, one]));
-  const uids = new Float64Array(list.length);
-  const kinds = new Int32Array(list.length);
+  const supertables = [...db.supertables.values()];
+  const ofStates = new Set(
+    supertables.filter(({ name }) => isStateTableName(name)).map(({ uid }) => uid),
+  );
+  const uids = new Float64Array(vgroup.tables);
+  const kinds = new Float64Array(vgroup.tables);
   const counts = new Map<number, number>();
   const stateUids: number[] = [];
   let count = 0;
-  for (let at = 0; at < list.length; at++) {
-    if (at % TABLES_PER_STEP === 0) yield;
-    if (list.nameLength(at) < 0) continue;
-    const { uid, vgId, schema } = list.row(at);
-    const supertable = supertables.get(schema);
-    if (vgId !== vgroup.vgId) continue;
-    if (supertable !== undefined && isStateTableName(supertable.name)) {
+  yield* db.tables.list({ vgId: vgroup.vgId }).steps(({ uid, supertableUid: kind }) => {
+    if (ofStates.has(kind)) {
       stateUids.push(uid);
-      continue;
+      return;
     }
-    const kind = supertable === undefined ? NORMAL_TABLES : schema;
     uids[count] = uid;
     kinds[count] = kind;
     counts.set(kind, (counts.get(kind) ?? 0) + 1);
     count++;
-  }
+  });
   return {
     uids: uids.subarray(0, count),
     kinds: kinds.subarray(0, count),
@@ -133,14 +127,15 @@ function* choose(
     if (at % TABLES_PER_STEP === 0) yield;
   }
   const { runs, byteShare, writeShare } = yield* chooseRuns(ordered, parts);
-  const uids = new Set<number>();
+  const uids = new Float64Array(runs.reduce((sum, { from, to }) => sum + to - from, 0));
+  let count = 0;
   for (const { from, to } of runs) {
     for (let at = from; at < to; at++) {
-      uids.add(tables.uids[order[at]!]!);
+      uids[count++] = tables.uids[order[at]!]!;
       if (at % TABLES_PER_STEP === 0) yield;
     }
   }
-  return { uids, byteShare, writeShare };
+  return { uids: yield* sortInSteps(uids), byteShare, writeShare };
 }
 
 /**
@@ -171,12 +166,4 @@ function* neighbourOrder({ kinds, counts }: Tables): Generator<void, Uint32Array
     if (at % TABLES_PER_STEP === 0) yield;
   }
   return order;
-}
-
-async function runInSlices<T>(clock: Clock, steps: Generator<void, T>): Promise<T> {
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-    if (isTimeSliceOver(clock.monotonic())) await yieldToEventLoop();
-  }
 }

@@ -18,6 +18,7 @@ import {
   type SdbRecord,
   type SeedDigest,
   type SeedEnd,
+  type SeedPiece,
   type SeedSelection,
   type SeedStart,
   type VgroupMarks,
@@ -35,7 +36,7 @@ import {
   type VgroupsRequest,
 } from '@tdnode/mnode';
 import { forEachReadingAhead, type Job } from '../jobs.ts';
-import { seedPieces, type SeedTable } from './seed-catalog.ts';
+import { seedPieces, type SeedTables } from './seed-catalog.ts';
 
 /** New vgroups that begin as copies. */
 export type CopiesRequest = VgroupsRequest & Required<Pick<VgroupsRequest, 'purpose'>>;
@@ -114,17 +115,20 @@ export class NewVgroup {
   }
 
   /** Tells the seeds which schemas and tables they keep. Call it once, before `digest` and `finish`. */
-  async select(schemas: readonly Change[], tables: readonly SeedTable[]): Promise<void> {
+  async select(schemas: readonly Change[], tables: SeedTables): Promise<void> {
     const level = levelInForce(stateOf(this.#context));
     if (level >= Level.seedPieces) {
-      for (const piece of seedPieces(schemas, tables))
+      for await (const piece of seedPieces(schemas, tables))
         await this.#all((images, vgId) => images.extendSeed({ vgId, ...piece }));
       return;
     }
     // Older dnodes take the whole list in one message, and the oldest only a common shift of uids.
-    const pieces = [...seedPieces(schemas, tables)];
+    const pieces: SeedPiece[] = [];
+    for await (const piece of seedPieces(schemas, tables)) pieces.push(piece);
     const uidPairs = Buffer.concat(pieces.map((piece) => piece.uidPairs));
-    const { uid = 0, oldUid = uid } = tables[0] ?? {};
+    const [uid = 0, oldUid = uid] = new Float64Array(
+      new Uint8Array(uidPairs.subarray(0, 16)).buffer,
+    );
     this.#unsent = {
       catalog: joinChanges(pieces.map(({ catalog }) => catalog)),
       uidShift: uid - oldUid,

@@ -1,5 +1,4 @@
 /** The schemas and tables with which a new vgroup begins. */
-import { inPieces } from '@tdnode/common';
 import {
   Level,
   encodeChanges,
@@ -16,7 +15,6 @@ import {
   type DbState,
   type SchemaDefinition,
 } from '@tdnode/mnode';
-import { SLICE_TABLES } from '../table-slices.ts';
 
 /** A table that a seed keeps. */
 export interface SeedTable {
@@ -33,8 +31,12 @@ export interface SeedContent {
   readonly db: DbState | undefined;
   /** May include some that have none of the tables. */
   readonly supertables: Iterable<SchemaDefinition>;
+  /** May leave out the child tables. */
   readonly tables: readonly SeedTable[];
 }
+
+/** The tables of a seed, at most `TABLES_PER_RECORD` at a time. */
+export type SeedTables = AsyncIterable<readonly SeedTable[]> | Iterable<readonly SeedTable[]>;
 
 /**
  * Returns the changes that define the schemas, each with its dropped columns that can be brought
@@ -53,12 +55,12 @@ export function seedSchemas(context: Context, { db, supertables, tables }: SeedC
 }
 
 /** Yields the schemas, and then the tables, in pieces that each fit into a message. */
-export function* seedPieces(
+export async function* seedPieces(
   schemas: readonly Change[],
-  tables: readonly SeedTable[],
-): Generator<SeedPiece> {
+  tables: SeedTables,
+): AsyncGenerator<SeedPiece> {
   for (const catalog of encodeInPayloads(schemas)) yield { catalog, uidPairs: new Uint8Array(0) };
-  for (const piece of inPieces(tables, SLICE_TABLES)) yield tablePiece(piece);
+  for await (const piece of tables) yield tablePiece(piece);
 }
 
 function tablePiece(kept: readonly SeedTable[]): SeedPiece {

@@ -9,15 +9,7 @@
  *
  * A split that is interrupted between steps 2 and 3 is rolled back by `abandonSplits`.
  */
-import {
-  ErrorCode,
-  TaosError,
-  exactText,
-  invalidOperation,
-  errorMessageOf,
-  isStateTableName,
-  sourceUidOf,
-} from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation, errorMessageOf } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
 import {
   allVgroups,
@@ -31,7 +23,6 @@ import {
   moveTablesRecords,
   rewritesOf,
   rollupAgainstSplit,
-  schemaOfTable,
   splitCopyBytes,
   stateOf,
   vnodeConfig,
@@ -40,9 +31,10 @@ import {
 } from '@tdnode/mnode';
 import { forEachReadingAhead, type Job } from '../jobs.ts';
 import { chooseTables, type ChosenTables } from './choose-tables.ts';
+import { MovingTables, changedMeanwhile } from './moving-tables.ts';
 import { NewVgroups, piecesOfFiles, type CopiesRequest, type NewVgroup } from './new-vgroups.ts';
 import type { PinnedSnapshot } from './pinned-snapshot.ts';
-import { seedSchemas, type SeedContent, type SeedTable } from './seed-catalog.ts';
+import { seedSchemas, type SeedContent } from './seed-catalog.ts';
 import { withSnapshots, type TakeSnapshot } from './with-snapshots.ts';
 
 /** Writes stop when one round of the WAL has at most this many bytes, or is no smaller than the one before. */
@@ -124,7 +116,7 @@ interface Part extends ChosenTables {
 function requestFor(context: Context, { db, vgroup }: VgroupPlace, part: Part): CopiesRequest {
   const whole = context.cluster.planner.meter.of(db)[db.vgroups.indexOf(vgroup)]!;
   const load = {
-    tables: part.uids.size,
+    tables: part.uids.length,
     bytes: whole.bytes * part.byteShare,
     rowsPerSecond: whole.rowsPerSecond * part.writeShare,
     copyBytes: splitCopyBytes(whole, part.bytes, part.isExtracted),
@@ -160,8 +152,7 @@ async function split(work: Split, take: TakeSnapshot): Promise<string> {
   const tables = await release(work);
   await follow(work, source);
   await adopt(work, tables);
-  const moved = tables.filter(({ name }) => !isStateTableName(name));
-  return `${moved.length} tables moved from vgroup ${order.vgId} to the new vgroup ${target.vgId}`;
+  return `${tables.count} tables moved from vgroup ${order.vgId} to the new vgroup ${target.vgId}`;
 }
 
 /** Begins the seeds, and sends them their files. */
@@ -170,8 +161,9 @@ async function copySnapshot(work: Split, take: TakeSnapshot): Promise<PinnedSnap
   const { db, vgroup } = requireVgroup(context, order.vgId);
   job.message = `flushing vgroup ${order.vgId}`;
   await context.sender.catchUp([vgroup]);
-  const uids = Float64Array.from(part.uids).sort();
-  const selection = part.isExtracted ? { movingUids: new Uint8Array(uids.buffer) } : {};
+  const selection = part.isExtracted
+    ? { movingUids: new Uint8Array(part.uids.slice().buffer) }
+    : {};
   const source = await take(vgroup, selection);
   job.message = `copying vgroup ${order.vgId} to vgroup ${target.vgId}`;
   source.logFrom = source.version + 1;
@@ -194,32 +186,14 @@ async function follow({ target }: Split, source: PinnedSnapshot): Promise<number
   return bytes;
 }
 
-/** The tables of a part that the vgroup has now, with their state tables, in order of creation. */
-function tablesOf({ db, vgroup }: VgroupPlace, { uids }: Part): SeedTable[] {
-  const tables: SeedTable[] = [];
-  db.tables.forEach((name, ordinal) => {
-    if (db.tables.vgId(ordinal) !== vgroup.vgId) return;
-    const schema = schemaOfTable(db, ordinal);
-    const uid = db.tables.uid(ordinal);
-    const owner = isStateTableName(schema.name) ? sourceUidOf(exactText(name)) : uid;
-    if (uids.has(owner)) tables.push({ uid, name: exactText(name), schema });
-  });
-  // The states of a dropped table stay with it.
-  const present = new Set(tables.map(({ uid }) => uid));
-  return tables
-    .filter(({ name }) => !isStateTableName(name) || present.has(sourceUidOf(name)))
-    .sort((a, b) => a.uid - b.uid);
-}
-
 /** Stops writes to the tables that move, and returns them. */
-async function release({ context, job, order, part, target }: Split): Promise<SeedTable[]> {
+async function release({ context, job, order, part, target }: Split): Promise<MovingTables> {
   job.signal.throwIfAborted();
   const place = requireSplittable(context, order.vgId);
-  const tables = tablesOf(place, part);
-  const { length } = tables.filter(({ name }) => !isStateTableName(name));
-  if (length === 0 || length === place.vgroup.tables)
+  const tables = new MovingTables(place, part.uids);
+  if (tables.count === 0 || tables.count === place.vgroup.tables)
     throw invalidOperation('split failed', 'all tables of one side were dropped meanwhile');
-  const uids = tables.map(({ uid }) => uid);
+  const uids = Array.from(tables.uids);
   const after = place.vgroup.marks.lastSplit;
   const [failure] = await commit(context, [
     marksRecord(place, { openSplit: target.vgId }),
@@ -230,14 +204,13 @@ async function release({ context, job, order, part, target }: Split): Promise<Se
 }
 
 /** Opens the new vgroup, and moves the tables in the catalog. */
-async function adopt(work: Split, tables: readonly SeedTable[]): Promise<void> {
+async function adopt(work: Split, tables: MovingTables): Promise<void> {
   const { context, order, target, building } = work;
   const { vgId, replicas } = target;
   const content = currentContent(work, tables);
   // Any other supertable could be dropped before the new vgroup is there to learn of it.
-  const schemas = new Set(content.tables.map(({ schema }) => schema));
-  const supertables = [...schemas].filter(({ isStable }) => isStable);
-  await target.select(seedSchemas(context, { ...content, supertables }), content.tables);
+  const { supertables } = tables;
+  await target.select(seedSchemas(context, { ...content, supertables }), tables.all.pieces());
   const { version } = await target.finish({
     config: vnodeConfig(context, requireVgroup(context, order.vgId).db, vgId, replicas),
     isReleased: true,
@@ -246,7 +219,7 @@ async function adopt(work: Split, tables: readonly SeedTable[]): Promise<void> {
   const { db } = place;
   // After an extract, this rewrites only files with a table or column that was dropped during the copy.
   const marks = { parent: order.vgId, parentVersion: version - 1, needsCompaction: true };
-  const uids = tables.map(({ uid }) => uid);
+  const uids = Array.from(tables.uids);
   await building.commit([
     ...target.records(db.name, marks, seedSchemas(context, currentContent(work, tables))),
     ...moveTablesRecords({ db: db.name, from: order.vgId, to: vgId, uids }),
@@ -254,23 +227,12 @@ async function adopt(work: Split, tables: readonly SeedTable[]): Promise<void> {
   ]);
 }
 
-/** Returns the released tables with the schemas that they have now. Throws if they can no longer move. */
-function currentContent(
-  { context, order, target }: Split,
-  released: readonly SeedTable[],
-): SeedContent {
+/** Returns the schemas that the released tables have now. Throws if they can no longer move. */
+function currentContent({ context, order, target }: Split, released: MovingTables): SeedContent {
   const { db, vgroup } = requireVgroup(context, order.vgId);
-  const isOpen = vgroup.marks.openSplit === target.vgId;
-  const tables = released.map(({ uid, name }) => {
-    const ordinal = db.tables.findText(name);
-    if (isOpen && ordinal >= 0 && db.tables.uid(ordinal) === uid)
-      return { uid, name, schema: schemaOfTable(db, ordinal) };
-    throw invalidOperation(
-      'split failed',
-      'a table that was to move was dropped or renamed meanwhile',
-    );
-  });
-  return { db, supertables: db.supertables.values(), tables };
+  if (vgroup.marks.openSplit !== target.vgId) throw changedMeanwhile();
+  released.requireUnchanged();
+  return { db, supertables: db.supertables.values(), tables: released.normals };
 }
 
 /** Resumes writes in vgroups whose open split has no running job on this leader. */

@@ -6,7 +6,7 @@ import { obstacleTo } from '../cluster/obstacles.ts';
 import { dataOn } from '../cluster/view.ts';
 import { commit, requireSuperRight, stateOf, type Context } from '../context.ts';
 import { closedPart } from '../dropped/undrop.ts';
-import { closedVgroups } from '../sdb/dropped.ts';
+import { closedVgIds, closedVgroups } from '../sdb/dropped.ts';
 import { notReady } from '../sdb/refusals.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { isStranded, strandedOn } from '../sdb/stranded.ts';
@@ -75,7 +75,7 @@ function refuseLossOfDropped(context: Context, { id, endPoint }: DnodeState): vo
     (context.cluster.liveness.isOnline(id) || context.cluster.isAwaitingReports);
   const objects = (canMove ? [] : strandedOn(state, id)).map(({ name }) => `database ${name}`);
   for (const db of state.dbs.values())
-    for (const entry of db.dropped.values()) {
+    for (const entry of closedVgIds(db).length === 0 ? [] : db.dropped.values()) {
       const isClosed = entry.what !== 'vgroup' && closedVgroups(db, entry.vgIds).length > 0;
       if (
         isClosed &&

@@ -5,18 +5,18 @@
 import { crc32 } from 'node:zlib';
 import { exactText } from '@tdnode/common';
 import { Level, decodeChanges, type Change, type VnodeCatalog } from '@tdnode/contracts';
+import type { NamedTable } from '../pages/table-list.ts';
 import {
   normalTableChanges,
   schemaChange,
   tagGuardChanges,
   type SchemaDefinition,
 } from '../sdb/change-queue.ts';
-import type { DbState } from '../sdb/db-state.ts';
 import { recordsOf } from '../sdb/dropped.ts';
 import { keptColumnChanges } from '../sdb/kept-columns.ts';
 import { isSkippedUid } from '../sdb/skipped-ids.ts';
 import { levelInForce, type SdbState } from '../sdb/state.ts';
-import { entryOf, visitTableRows, type TableEntry } from '../sdb/table-rows.ts';
+import { visitTableRows } from '../sdb/table-rows.ts';
 import type { VgroupPlace } from '../sdb/vgroup-index.ts';
 
 /** The result of comparing the catalogs. */
@@ -47,12 +47,12 @@ function queuedChildren(queue: readonly Change[]): Map<number, Change> {
 }
 
 /**
- * Returns what a database's vnodes store: the catalog, plus the objects that are dropped but not
+ * Returns what a vgroup's vnodes store: the catalog, plus the objects that are dropped but not
  * yet purged.
  */
-function storedIn(db: DbState): {
+function storedIn({ db, vgroup: { vgId } }: VgroupPlace): {
   readonly schemas: ReadonlyMap<number, SchemaDefinition>;
-  readonly visitTables: (visit: (table: TableEntry) => void) => void;
+  readonly visitTables: (visit: (table: NamedTable) => void) => void;
 } {
   const dropped = [...db.dropped.values()].flatMap((entry) => recordsOf(entry, db.name));
   const schemas = new Map<number, SchemaDefinition>(db.schemaByUid);
@@ -60,7 +60,8 @@ function storedIn(db: DbState): {
   return {
     schemas,
     visitTables(visit) {
-      db.tables.forEach((name, ordinal) => visit(entryOf(db, name, ordinal)));
+      db.tables.list({ vgId }).visitAtOnce(visit);
+      db.tables.list({ vgId }, 'dropped').visitAtOnce(visit);
       for (const record of dropped)
         if (record.kind === 'putTables') visitTableRows(record.rows, visit);
     },
@@ -73,7 +74,7 @@ function storedIn(db: DbState): {
  */
 export function planResync(state: SdbState, place: VgroupPlace, found: VnodeCatalog): Resync {
   const { db, vgroup } = place;
-  const { schemas, visitTables } = storedIn(db);
+  const { schemas, visitTables } = storedIn(place);
   const changes = [...schemas.values()]
     .filter(({ isStable: isSupertable }) => isSupertable)
     .map(schemaChange);
@@ -131,7 +132,7 @@ export function planResync(state: SdbState, place: VgroupPlace, found: VnodeCata
  */
 function markChanges({ db, vgroup }: VgroupPlace, queue: readonly Change[]): Change[] {
   const { openSplit, lastSplit } = vgroup.marks;
-  const uids = [...db.dropped.keys()].filter((id) => id > 0);
+  const uids = Array.from(db.dropped.values(), ({ id }) => id).filter((id) => id > 0);
   const changes: Change[] = queue.filter(({ kind }) => kind === 'reveal'); // They carry the new names of undropped tables.
   changes.push({ kind: 'hide', uids, isComplete: true });
   if (vgroup.sealed.length > 0) changes.push({ kind: 'seal', uids: vgroup.sealed });

@@ -8,9 +8,10 @@ import {
   type TagPage,
 } from '@tdnode/contracts';
 import { commit, stateOf, type Context } from '../context.ts';
-import { schemaOfTable, type VgroupState } from '../sdb/db-state.ts';
+import type { VgroupState } from '../sdb/db-state.ts';
 import { moveRecords } from '../streams/loss-records.ts';
 import { checkTags } from './check-tags.ts';
+import { listTables } from './list-tables.ts';
 
 /** The tables that one call of `neighbours` considers. */
 const NEIGHBOURS = 128;
@@ -29,13 +30,19 @@ export function directoryService(context: Context): DirectoryService {
       // A lookup of their tables would first wait for the vnode.
       const behind = db.vgroups.filter((vgroup) => context.sender.mayLackChanges(vgroup));
       const found: { name: string; uid: number; vgId: VgId }[] = [];
-      db.tables.forEachNear(name, NEIGHBOURS, (bytes, ordinal) => {
+      const named = db.tables.findText(name);
+      if (named < 0) return [];
+      db.tables.forEachNear(named, NEIGHBOURS, (ordinal) => {
         const vgId = db.tables.vgId(ordinal) as VgId;
-        if (schemaOfTable(db, ordinal).uid !== schemaUid) return;
+        if (db.tables.schemaUid(ordinal) !== schemaUid) return;
         if (behind.some((vgroup) => vgroup.vgId === vgId)) return;
-        found.push({ name: exactText(bytes), uid: db.tables.uid(ordinal), vgId });
+        found.push({ name: exactText(db.tables.name(ordinal)), uid: db.tables.uid(ordinal), vgId });
       });
       return found;
+    },
+    async listTables(query) {
+      const db = stateOf(context).dbs.get(query.db);
+      return db === undefined ? { tables: [], next: undefined } : listTables(db, query);
     },
     tagPage: async ({ db, hash }) => tagPage(stateOf(context).dbs.get(db)?.vgroups ?? [], hash),
     async assignTags({ vgId, tags }) {

@@ -9,21 +9,26 @@ import { holdersOf } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import type { VgroupCommand } from '../delivery/vnode-commands.ts';
 import { MAX_LOGGED_BYTES } from '../sdb/batch.ts';
-import { carrierName, expandCarrierRecord, type CarrierRecord } from '../sdb/carrier-records.ts';
+import {
+  carrierName,
+  expandCarrierRecord,
+  openingRecords,
+  type CarrierRecord,
+} from '../sdb/carrier-records.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { tooLarge } from '../sdb/refusals.ts';
 import { scratchDatabase } from '../sdb/scratch.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { withReopened } from './reopen.ts';
 
+/** What a table takes in a record at least, without its name. */
+const LEAST_ROW_BYTES = 10;
+
 /** Opens a dropped database. Throws if too few of its copies can be opened. */
 export async function openCarrier(context: Context, entry: Dropped): Promise<void> {
   const opening = { kind: 'openCarrier', id: entry.id } as const;
   const records = loggedForm(context, entry, opening);
-  const definitions = expandCarrierRecord(stateOf(context), opening).filter(
-    ({ kind }) => kind !== 'putTables',
-  );
-  const db = scratchDatabase(definitions);
+  const db = scratchDatabase(openingRecords(stateOf(context), entry));
   await withReopened(context, { db, vgroups: db.vgroups }, () => commit(context, records));
   context.cluster.wake();
 }
@@ -66,6 +71,11 @@ function loggedForm(context: Context, entry: Dropped, record: CarrierRecord): Sd
   const level = levelInForce(state);
   if (level >= Level.carrierRecords) return [record];
   // The sdb would refuse it too, but only after the work, which is repeated every second.
-  if (entry.records.length > MAX_LOGGED_BYTES) throw tooLarge(entry.records.length, level);
+  const { pages } = state.droppedDirectories.get(entry.id)!.tables.freeze();
+  const leastBytes = pages.reduce(
+    (sum, { rows, usedBytes }) => sum + usedBytes + rows * LEAST_ROW_BYTES,
+    entry.records.length,
+  );
+  if (leastBytes > MAX_LOGGED_BYTES) throw tooLarge(leastBytes, level);
   return expandCarrierRecord(state, record);
 }

@@ -11,11 +11,12 @@ import {
 import type { Purge, PurgeChange } from '@tdnode/sql';
 import { commit, stateOf, type Context } from '../context.ts';
 import { marksRecord } from '../delivery/marks.ts';
+import type { DropFilter } from '../pages/dropped-objects.ts';
 import { schemaNameOf } from '../pipes/dropped-tables.ts';
 import { purgeNoteRecords } from '../pipes/pipe-notes.ts';
 import { stateDropRecords } from '../rollups/state-tables.ts';
 import type { DbState } from '../sdb/db-state.ts';
-import { droppedIn, vgIdsWithRows } from '../sdb/dropped.ts';
+import { closedVgIds, droppedIn, vgIdsWithRows } from '../sdb/dropped.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { strandedOn } from '../sdb/stranded.ts';
 import { purgeChanges, type PurgeReason } from '../undo/purge-changes.ts';
@@ -39,7 +40,7 @@ export async function purgeObjects(
   const reason = 'it was requested';
   if (object === undefined) {
     const changes = await purgeChanges(context, reason, (all) => all);
-    return { kind: 'affected', rows: changes + (await purgeWhere(context, reason, () => true)) };
+    return { kind: 'affected', rows: changes + (await purgeWhere(context, reason, {})) };
   }
   const { db, entries } = findDropped(context, object, session);
   await purge(context, db, entries, reason);
@@ -57,13 +58,13 @@ export async function purgeChange(
   const rows = await purgeChanges(context, 'it was requested', only);
   // Afterwards, because a `drop tables` that still runs stops once its change is gone.
   if (undoable.effect.kind === 'tables')
-    await purgeWhere(context, 'it was requested', ({ undoId }) => undoId === id);
+    await purgeWhere(context, 'it was requested', { accepts: ({ undoId }) => undoId === id });
   return { kind: 'affected', rows };
 }
 
 /** Purges the drops and changes that were made by `cutoff`, and the surplus changes. */
 export async function purgeDue(context: Context, cutoff: number): Promise<void> {
-  await purgeWhere(context, 'dropGrace has passed', ({ droppedAt }) => droppedAt <= cutoff);
+  await purgeWhere(context, 'dropGrace has passed', { droppedBy: cutoff });
   await purgeChanges(context, 'dropGrace has passed', (all) =>
     all.filter(({ madeAt }) => madeAt <= cutoff),
   );
@@ -95,11 +96,12 @@ export async function drainDropped(context: Context): Promise<void> {
     throw new TaosError(ErrorCode.MND_VGROUP_NOT_READY, undefined, { detail: problems.join('. ') });
 }
 
-/** Purges the drops that `isDue` selects, and returns their number. */
+/** Purges the drops that pass both `filter` and `isDue`, and returns their number. */
 export async function purgeWhere(
   context: Context,
   reason: PurgeReason,
-  isDue: (entry: Dropped) => boolean,
+  filter: DropFilter,
+  isDue: (entry: Dropped) => boolean = () => true,
 ): Promise<number> {
   let count = 0;
   for (const name of [undefined, ...stateOf(context).dbs.keys()]) {
@@ -107,7 +109,7 @@ export async function purgeWhere(
       const db = name === undefined ? undefined : stateOf(context).dbs.get(name);
       if (name !== undefined && db === undefined) break;
       const entries: Dropped[] = [];
-      for (const entry of droppedIn(stateOf(context), db).values())
+      for (const entry of droppedIn(stateOf(context), db, filter))
         if (entry.what !== 'vgroup' && isDue(entry) && entries.push(entry) === PURGES_PER_RECORD)
           break;
       if (entries.length === 0) break;
@@ -142,8 +144,7 @@ async function purge(
   const marks = (db?.vgroups ?? [])
     .filter(({ vgId }) => compacts && vgIds.has(vgId))
     .map((vgroup) => marksRecord({ db: db!, vgroup }, { needsCompaction: true }));
-  const closed =
-    db === undefined ? [...vgIds] : [...db.dropped.keys()].filter((id) => id < 0).map((id) => -id);
+  const closed = db === undefined ? [...vgIds] : closedVgIds(db);
   const ids = entries.map(({ id }) => id);
   const states = db === undefined ? [] : stateDropRecords(db, ids);
   const notes = db === undefined ? [] : noteRecords(context, db, entries);

@@ -33,8 +33,7 @@ export function nextTables(db: DbState, { id, effect }: Undoable): NextTables {
   const entries: Dropped[] = [];
   let lost = effect.purged;
   let orphan: Dropped | undefined;
-  for (const entry of db.dropped.values()) {
-    if (entry.undoId !== id) continue;
+  for (const entry of db.dropped.values({ accepts: ({ undoId }) => undoId === id })) {
     if (!vgIds.has(entry.vgIds[0]!)) lost++;
     else if (!db.schemaByUid.has(entry.stableUid)) orphan = entry;
     else if (entries.push(entry) === UNDROPS_PER_STEP) break;

@@ -3,28 +3,22 @@
  * catalog with one record. A vgroup is closed when its database is dropped or, below feature level
  * 36, its last table; its vnodes then wait in the folder vnode_bak.
  */
-import {
-  ErrorCode,
-  TaosError,
-  exactText,
-  invalidOperation,
-  stateSupertableName,
-} from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation, stateSupertableName } from '@tdnode/common';
 import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
 import type { DataObject, Undrop } from '@tdnode/sql';
 import { dbByName, done, requireFreeDbName } from '../catalog/databases.ts';
-import { checkTableName, nameTaken } from '../catalog/tables.ts';
+import { checkTableName, nameTaken, tableExistsError } from '../catalog/tables.ts';
 import { commit, requireDb, stateOf, type Context } from '../context.ts';
 import { undropRemovalRecords } from '../pipes/removals.ts';
 import { undropRollupRecords } from '../rollups/undrop-rollup.ts';
 import type { DbState } from '../sdb/db-state.ts';
-import { childName, closedVgroups, droppedIn, recordsOf } from '../sdb/dropped.ts';
+import { closedVgroups, droppedIn, recordsOf, type Undropped } from '../sdb/dropped.ts';
 import { scratchDatabase } from '../sdb/scratch.ts';
-import { visitTableRows } from '../sdb/table-rows.ts';
 import { closeCarrier } from './carriers.ts';
 import { movedViewRecord } from '../views/moved-view.ts';
 import { undropLossRecords } from '../streams/loss-records.ts';
 import { withReopened } from './reopen.ts';
+import { ReturningChildren } from './returning-children.ts';
 
 /** The drops of an object, oldest first, and the database that they are in. Throws if there is none. */
 export function findDropped(
@@ -33,10 +27,9 @@ export function findDropped(
   session: Session,
 ): { readonly db: DbState | undefined; readonly entries: readonly Dropped[] } {
   const db = object.what === 'database' ? undefined : requireDb(context, object.db, session);
-  const entries = [...droppedIn(stateOf(context), db).values()].filter(
+  const entries = [...droppedIn(stateOf(context), db, { name: catalogName(object) })].filter(
     // As with `drop`, `table` may name a supertable.
-    ({ name, what }) =>
-      name === catalogName(object) && (object.what !== 'stable' || what === 'stable'),
+    ({ what }) => object.what !== 'stable' || what === 'stable',
   );
   if (entries.length > 0) return { db, entries };
   const code = db === undefined ? ErrorCode.MND_INVALID_DB : ErrorCode.MND_INVALID_TABLE_NAME;
@@ -86,21 +79,38 @@ export async function undropByUid(
 type FindDropped = () => ReturnType<typeof findDropped>;
 
 async function undropLast(context: Context, find: FindDropped, name: string): Promise<void> {
-  const { cluster, sender } = context;
   const { db, entries } = find();
   const entry = entries.at(-1)!;
   requireRestorable(context, db, entry, name);
+  if (db === undefined || entry.what !== 'stable' || db.droppedRollups.has(entry.id))
+    return bringBack(context, find, { db, entry, name });
+  const children = new ReturningChildren(context, db, entry, name);
+  await children.requireFreeNames();
+  return children.whileStaged(() => bringBack(context, find, { db, entry, name, children }));
+}
+
+/** A dropped object, and how it returns. */
+interface Returning extends Undropped {
+  /** Undefined for a database. */
+  readonly db: DbState | undefined;
+  readonly children?: ReturningChildren;
+}
+
+async function bringBack(context: Context, find: FindDropped, returning: Returning): Promise<void> {
+  const { cluster, sender } = context;
+  const { db, entry, name, children } = returning;
   const closed = closedPart(db, entry, name);
   const adopt = async (): Promise<void> => {
     const current = find();
     const stillClosed = closedPart(current.db, entry, name).vgroups.length;
     if (
       current.db !== db ||
-      !current.entries.includes(entry) ||
+      !current.entries.some((one) => isSameDrop(one, entry)) ||
       stillClosed > closed.vgroups.length
     )
       throw invalidOperation('undrop failed', `${entry.name} has changed meanwhile; try again`);
     requireRestorable(context, db, entry, name);
+    children?.requireStillFreeNames();
     await commit(context, [
       { kind: 'undrop', db: db?.name ?? '', id: entry.id, name },
       ...(db?.droppedRollups.has(entry.id) === true ? undropRollupRecords(db, entry, name) : []),
@@ -115,10 +125,15 @@ async function undropLast(context: Context, find: FindDropped, name: string): Pr
   cluster.wake();
 }
 
+/** A dropped table is another object each time that it is read. */
+function isSameDrop(one: Dropped, other: Dropped): boolean {
+  if (one.what !== 'table') return one === other;
+  return one.id === other.id && one.droppedAt === other.droppedAt;
+}
+
 /** Builds a scratch database, outside the replicated state, that has only the vgroups to reopen. */
 export function closedPart(db: DbState | undefined, entry: Dropped, name: string): DbState {
-  if (db === undefined)
-    return scratchDatabase(recordsOf(entry, name).filter(({ kind }) => kind !== 'putTables'));
+  if (db === undefined) return scratchDatabase(recordsOf(entry, name));
   const { created, options } = db;
   return scratchDatabase([
     { kind: 'putDb', name: db.name, created, options },
@@ -126,7 +141,7 @@ export function closedPart(db: DbState | undefined, entry: Dropped, name: string
   ]);
 }
 
-/** Throws if the object cannot be restored under `name`. */
+/** Throws if the object cannot be restored under `name`. It does not check a supertable's children. */
 function requireRestorable(
   context: Context,
   db: DbState | undefined,
@@ -137,7 +152,8 @@ function requireRestorable(
   // `undropRollupRecords` checks a rollup.
   if (db.droppedRollups.has(entry.id)) return undefined;
   checkTableName(name);
-  if (nameTaken(db, name)) throw taken(`${name} exists; choose another name with: as <name>`);
+  if (nameTaken(db, name))
+    throw tableExistsError(`${name} exists; choose another name with: as <name>`);
   const { what, stableUid: supertableUid, vgIds } = entry;
   if (supertableUid !== 0 && !db.schemaByUid.has(supertableUid))
     throw invalidOperation(
@@ -148,20 +164,5 @@ function requireRestorable(
     stateOf(context).vgroups.find(vgId) === undefined && !db.dropped.has(-vgId);
   if (what === 'table' && isGone(vgIds[0]!))
     throw invalidOperation('undrop failed', `vgroup ${vgIds[0]} of ${entry.name} was dropped`);
-  if (what !== 'stable') return undefined;
-  for (const record of recordsOf(entry, db.name))
-    if (record.kind === 'putTables')
-      visitTableRows(record.rows, (child) => {
-        const text = childName(exactText(child.name), entry.name, name);
-        checkTableName(text);
-        if (text === name || nameTaken(db, text))
-          throw taken(
-            `the name of its child table ${text} is in use; choose another name for the supertable with: as <name>`,
-          );
-      });
   return undefined;
-}
-
-function taken(detail: string): TaosError {
-  return new TaosError(ErrorCode.MND_TABLE_ALREADY_EXIST, undefined, { detail });
 }

@@ -10,8 +10,7 @@ type Need = (db: DbState, context: Pick<Context, 'jobsNeed'>) => (vgroup: Vgroup
 const NEEDS = {
   /** It has the rows of a table, supertable or rollup that can be undropped. */
   undrop({ dropped }) {
-    const vgIds = new Set<number>();
-    for (const entry of dropped.values()) for (const vgId of entry.vgIds) vgIds.add(vgId);
+    const { vgIds } = dropped;
     return ({ vgId }) => vgIds.has(vgId);
   },
   /**

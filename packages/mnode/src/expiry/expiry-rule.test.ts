@@ -11,10 +11,10 @@ function ruleFor({ age = 100 * DAY, optionAge = 100 * DAY, schema = {}, ttlAge =
   const db = {
     options: { keep: [10, 20, 30] },
     expirySetAt: optionAge < 0 ? undefined : NOW - optionAge,
-    schemas: [{ name: 'm', isStable: true, ...schema }],
+    schemaByUid: new Map([[1, { name: 'm', isStable: true, ...schema }]]),
     ttls: new Map(ttlAge < 0 ? [] : [[7, { days: 3, setAt: NOW - ttlAge }]]),
   };
-  return keptFromMs(db as never, { uid: 7, schema: 0, created: NOW - age } as never, NOW);
+  return keptFromMs(db as never, { uid: 7, schemaUid: 1, created: NOW - age } as never, NOW);
 }
 
 test.each([

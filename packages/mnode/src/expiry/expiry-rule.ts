@@ -1,6 +1,6 @@
 import { MS_PER_DAY, isStateTableName } from '@tdnode/common';
+import type { TableRow } from '../pages/table-list.ts';
 import type { DbState } from '../sdb/db-state.ts';
-import type { TableRow } from '../sdb/table-index.ts';
 
 /** The rows that a mistaken `keep` has removed can be restored for a day, but only into their tables. */
 const DELAY_MS = MS_PER_DAY;
@@ -15,7 +15,7 @@ export function keptFromMs(db: DbState, table: TableRow, nowMs: number): number 
     const from = Math.floor(nowMs - ttl.days * MS_PER_DAY);
     return ttl.setAt <= from ? from : undefined;
   }
-  const schema = db.schemas[table.schema];
+  const schema = db.schemaByUid.get(table.schemaUid);
   // A state table keeps its source table from expiring, so it goes once it is empty.
   if (isStateTableName(schema?.name ?? ''))
     return table.created <= nowMs - DELAY_MS ? -Infinity : undefined;

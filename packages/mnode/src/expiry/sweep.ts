@@ -12,27 +12,23 @@ import { findVgroup, unavailabilityOf } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { tableMeta } from '../catalog/tables.ts';
 import { releaseSeal, sealRecord } from '../delivery/seals.ts';
+import type { NamedTable } from '../pages/table-list.ts';
 import { expiryRemovalRecords } from '../pipes/removals.ts';
 import { stateTablesOf } from '../rollups/state-tables.ts';
 import { schemaOfTable, type DbState, type VgroupState } from '../sdb/db-state.ts';
 import { rollupsOf, type Rollup } from '../sdb/rollups.ts';
 import { storedStatements } from '../sdb/stored-statements.ts';
-import type { TableList } from '../sdb/table-index.ts';
 import { Needs } from '../stored/needs.ts';
 import { outlineStored } from '../stored/stored-graph.ts';
 import { keptFromMs } from './expiry-rule.ts';
 
 /** Vnodes and the mnode handle a batch without a pause. */
 const BATCH_TABLES = 500;
-/** Tables that are listed between two pauses. */
-const STEP_TABLES = 20_000;
 /** Maximum number of tables that a log line names. */
 const NAMED = 10;
 
 /** A table that has expired unless it has a row from `keptFromMs` on. */
-interface Candidate {
-  readonly position: number;
-  readonly uid: number;
+interface Candidate extends NamedTable {
   readonly keptFromMs: number;
 }
 
@@ -46,23 +42,20 @@ export class Sweep {
   readonly #db: DbState;
   readonly #nowMs: number;
   readonly #signal: AbortSignal;
-  /** The tables at the start. A position is an index of this list. */
-  readonly #list: TableList;
 
   constructor(context: Context, db: DbState, nowMs: number, signal: AbortSignal) {
     this.#context = context;
     this.#db = db;
     this.#nowMs = nowMs;
     this.#signal = signal;
-    this.#list = db.tables.list();
   }
 
   /** A vgroup that fails is logged, and left to the next sweep. */
   async run(): Promise<void> {
     const context = this.#context;
-    for (const [vgroup, positions] of await this.#oldTables()) {
+    for (const vgroup of this.#db.vgroups.slice()) {
       try {
-        await this.#sweepVgroup(vgroup, positions);
+        await this.#sweepVgroup(vgroup);
       } catch (error) {
         context.logger.warn(
           'MND',
@@ -72,27 +65,10 @@ export class Sweep {
     }
   }
 
-  /** The positions of the tables that are old enough to expire. */
-  async #oldTables(): Promise<[VgroupState, number[]][]> {
-    const list = this.#list;
-    const vgroups = [...this.#db.vgroups];
-    const byVgId = new Map(vgroups.map(({ vgId }) => [vgId, [] as number[]]));
-    for (let position = 0; position < list.length; position++) {
-      if (position % STEP_TABLES === 0) await yieldToEventLoop();
-      if (list.nameLength(position) < 0) continue;
-      const table = list.row(position);
-      if (keptFromMs(this.#db, table, this.#nowMs) !== undefined)
-        byVgId.get(table.vgId)!.push(position);
-    }
-    return vgroups.map((vgroup) => [vgroup, byVgId.get(vgroup.vgId)!]);
-  }
-
-  async #sweepVgroup(vgroup: VgroupState, positions: readonly number[]): Promise<void> {
+  async #sweepVgroup(vgroup: VgroupState): Promise<void> {
     const expired: Candidate[] = [];
-    for (let at = 0; at < positions.length && this.#mayChange(vgroup); at += BATCH_TABLES) {
-      const candidates = positions
-        .slice(at, at + BATCH_TABLES)
-        .flatMap((position) => this.#candidateAt(position) ?? []);
+    for await (const candidates of this.#candidatesIn(vgroup)) {
+      if (!this.#mayChange(vgroup)) break;
       expired.push(...(await this.#askVnode(vgroup, candidates, { onlySealed: false })));
       if (expired.length >= BATCH_TABLES)
         await this.#sealAndDrop(vgroup, expired.splice(0, BATCH_TABLES));
@@ -100,10 +76,20 @@ export class Sweep {
     await this.#sealAndDrop(vgroup, expired);
   }
 
-  #candidateAt(position: number): Candidate | undefined {
-    const table = this.#list.row(position);
-    const from = keptFromMs(this.#db, table, this.#nowMs);
-    return from === undefined ? undefined : { position, uid: table.uid, keptFromMs: from };
+  /** Yields the tables that are old enough to expire, in batches. */
+  async *#candidatesIn({ vgId }: VgroupState): AsyncGenerator<Candidate[]> {
+    const batch: Candidate[] = [];
+    for (const table of this.#db.tables.list({ vgId }).slices()) {
+      await yieldToEventLoop();
+      while (table.next()) {
+        const from = keptFromMs(this.#db, table, this.#nowMs);
+        if (from === undefined) continue;
+        const { name, uid, schemaUid, created } = table;
+        batch.push({ name, uid, vgId, schemaUid, created, keptFromMs: from });
+        if (batch.length === BATCH_TABLES) yield batch.splice(0);
+      }
+    }
+    if (batch.length > 0) yield batch;
   }
 
   /** Returns the candidates that the vgroup's leader calls expired. */
@@ -150,12 +136,12 @@ export class Sweep {
     const { vgId } = vgroup;
     const needed = tablesOfStoredStatements(this.#context);
     const rollups = rollupsOf(this.#db);
-    return candidates.flatMap(({ position, uid, keptFromMs: from }) => {
-      const name = this.#list.name(position)!;
+    return candidates.flatMap((candidate) => {
+      const { name, uid } = candidate;
       const ordinal = tables.find(name);
       const isInPlace =
         ordinal >= 0 && tables.uid(ordinal) === uid && tables.vgId(ordinal) === vgId;
-      const hasSameRule = this.#candidateAt(position)?.keptFromMs === from;
+      const hasSameRule = keptFromMs(this.#db, candidate, this.#nowMs) === candidate.keptFromMs;
       return isInPlace &&
         hasSameRule &&
         !needed.has(uid) &&

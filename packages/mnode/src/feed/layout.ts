@@ -1,6 +1,7 @@
 /** A database's vgroups as the readers of its feed see them. Pure. */
 import type { FeedLayout } from '@tdnode/contracts';
 import type { DbState, VgroupState } from '../sdb/db-state.ts';
+import { closedVgIds } from '../sdb/dropped.ts';
 
 /**
  * The offset of a vgroup's first record. A vgroup made by a split or a restore continues the
@@ -27,6 +28,6 @@ export function layoutOf({ created, vgroups, dropped }: DbState): FeedLayout {
         parentOffset: vgroup.marks.parentVersion,
         ...(vgroup.marks.replaces !== undefined && { replaces: vgroup.marks.replaces }),
       })),
-    closed: [...dropped.keys()].filter((id) => id < 0).map((id) => -id),
+    closed: closedVgIds({ dropped }),
   };
 }

@@ -68,10 +68,11 @@ export function copyService(
   };
 }
 
-function listCopies(
+async function listCopies(
   db: DbState,
   { owner, schema, after }: RequestOf<typeof copyCalls.listCopies>,
-): CopyListing {
+): Promise<CopyListing> {
+  const page = await listTables(db, schema, after, PAGE_TABLES);
   const ownership = new Ownership(db, owner);
   const mayBeOwn = ({ uid, name }: { readonly uid: number; readonly name: string }): boolean => {
     if (ownership.copyOf(uid) !== undefined) return !ownership.isShared(uid);
@@ -88,7 +89,6 @@ function listCopies(
     // The source has given its name to another table, for which it must not be taken.
     return { name, copy: { ...copy, sourceName: copy.sourceName + asideSuffix(uid) } };
   };
-  const page = listTables(db, schema, after, PAGE_TABLES);
   const last = page.schemas.at(-1);
   const filled = page.schemas
     .filter(({ uid }) => !db.streams.has(uid))
@@ -118,11 +118,13 @@ function purgedRecords(db: DbState): SdbRecord[] {
   const copies = sets.reduce((sum, { byUid }) => sum + byUid.size, 0);
   const existing = tables.size + dropped.size + sets.length * db.supertables.size;
   if (copies < PURGED_MIN + 2 * existing) return [];
-  const kept = new Set([...schemaByUid.keys(), ...dropped.keys()]);
-  tables.forEach((_name, ordinal) => void kept.add(tables.uid(ordinal)));
   return sets.flatMap(({ owner, byUid }) => {
+    const listed = new Set<number>();
+    tables.locate(Float64Array.from(byUid.keys()).sort(), (at) => listed.add(tables.uid(at)));
+    const isKept = (uid: number): boolean =>
+      listed.has(uid) || schemaByUid.has(uid) || dropped.has(uid);
     const released = [...byUid.values()]
-      .filter(({ uid, schemaUid }) => !kept.has(uid) && !dropped.has(schemaUid))
+      .filter(({ uid, schemaUid }) => !isKept(uid) && !dropped.has(schemaUid))
       .map(({ uid }) => uid);
     return released.length === 0
       ? []

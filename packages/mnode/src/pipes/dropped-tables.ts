@@ -1,21 +1,18 @@
 /** Dropped tables, which a pipe without deletes must still copy until they are purged. */
-import { exactText, isStateTableName } from '@tdnode/common';
+import { isStateTableName } from '@tdnode/common';
 import type { Dropped, DroppedSchema, RequestOf, SourceTable, pipeCalls } from '@tdnode/contracts';
 import type { DbState } from '../sdb/db-state.ts';
 import { recordsOf } from '../sdb/dropped.ts';
-import { visitTableRows } from '../sdb/table-rows.ts';
 
 /** The handler of `droppedSince`. */
 export function droppedSince(
   db: DbState,
   { schema, time }: RequestOf<typeof pipeCalls.droppedSince>,
 ): SourceTable[] {
-  return [...db.dropped.values()]
+  return [...db.dropped.values({ accepts: ({ droppedAt }) => droppedAt >= time })]
     .filter((entry) => {
-      const { what, droppedAt } = entry;
       const own = schemaNameOf(db, entry);
-      const isCopied = what !== 'vgroup' && !isStateTableName(own) && own === (schema ?? own);
-      return isCopied && droppedAt >= time;
+      return entry.what !== 'vgroup' && !isStateTableName(own) && own === (schema ?? own);
     })
     .map(({ id, name }) => ({ name, uid: id }));
 }
@@ -29,19 +26,21 @@ export function schemaNameOf(db: DbState, { name, stableUid }: Dropped): string 
 export function droppedTables(db: DbState, uids: readonly number[]): DroppedSchema[] {
   const wanted = new Set(uids);
   const mayHaveChildren = uids.some((uid) => !db.dropped.has(uid));
-  const schemas = [...db.dropped.values()].flatMap((entry) => {
+  const entries = db.dropped.values({
+    accepts: ({ id, what }) => wanted.has(id) || (what === 'stable' && mayHaveChildren),
+  });
+  const schemas = [...entries].flatMap((entry) => {
     const isWanted = wanted.has(entry.id);
-    if (!isWanted && !(entry.what === 'stable' && mayHaveChildren)) return [];
     const tables: DroppedSchema['tables'][number][] = [];
-    for (const record of recordsOf(entry, db.name)) {
-      if (record.kind !== 'putTables') continue;
-      visitTableRows(record.rows, ({ name, uid, vgId }) => {
-        // Its vgroup may have been dropped, with its rows.
-        const exists = db.vgroups.some((vgroup) => vgroup.vgId === vgId);
-        if (exists && (isWanted || wanted.has(uid)))
-          tables.push({ name: exactText(name), uid, vgId });
+    const add = (name: string, uid: number, vgId: number): void => {
+      // Its vgroup may have been dropped, with its rows.
+      if (db.vgroupById.has(vgId)) tables.push({ name, uid, vgId });
+    };
+    if (entry.what === 'table') add(entry.name, entry.id, entry.vgIds[0]!);
+    else
+      db.tables.childrenOf(entry.id, 'dropped').visitAtOnce((child) => {
+        if (isWanted || wanted.has(child.uid)) add(child.text, child.uid, child.vgId);
       });
-    }
     const found = schemaOf(db, entry);
     const isEmptySupertable = isWanted && entry.tables === 0;
     if (found === undefined || (tables.length === 0 && !isEmptySupertable)) return [];

@@ -52,7 +52,7 @@ class Matcher {
     this.#request = request;
     this.#role = role;
     this.#prefix = role.kind === 'stable' ? '' : request.owner.prefix;
-    for (const uid of request.isRestored ? db.dropped.keys() : []) {
+    for (const { id: uid } of request.isRestored ? db.dropped.values() : []) {
       const copy = ownership.own.byUid.get(uid);
       if (copy?.isDropped === true && this.#hasRole(copy)) this.#dropped.set(copy.sourceName, copy);
     }

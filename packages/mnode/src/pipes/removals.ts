@@ -2,7 +2,7 @@
  * The deletes and drops that pipes have yet to copy. They are kept here because they must outlast
  * the feed: once it has a gap, a missing row may also have expired or been lost.
  */
-import { exactText, invalidOperation, isStateTableName } from '@tdnode/common';
+import { invalidOperation, isStateTableName } from '@tdnode/common';
 import {
   Level,
   UNDROPPED,
@@ -15,7 +15,8 @@ import {
 import { parseStored } from '@tdnode/sql';
 import { stateOf, type Context } from '../context.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
-import { childName, type Undropped } from '../sdb/dropped.ts';
+import type { Undropped } from '../sdb/dropped.ts';
+import { childName } from '../sdb/renamed-children.ts';
 import { levelInForce } from '../sdb/state.ts';
 
 const REMOVALS_MAX = 100_000;
@@ -203,9 +204,8 @@ function renamedDeletes(
 
 function childTables({ tables }: DbState, supertable: SchemaState): RemovedTable[] {
   const children: RemovedTable[] = [];
-  tables.forEach((name, ordinal) => {
-    if (tables.schema(ordinal) === supertable.ordinal)
-      children.push({ name: exactText(name), uid: tables.uid(ordinal) });
-  });
+  tables
+    .childrenOf(supertable.uid)
+    .visitAtOnce(({ text: name, uid }) => children.push({ name, uid }));
   return children;
 }

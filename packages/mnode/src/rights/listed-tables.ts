@@ -9,9 +9,13 @@ import {
 } from '@tdnode/common';
 import type { Condition, Session, TagsFragment } from '@tdnode/contracts';
 import { stateOf, type Context } from '../context.ts';
-import { schemaOfTable, shownVgroups, type DbState, type SchemaState } from '../sdb/db-state.ts';
+import type { NamedTable } from '../pages/table-list.ts';
+import { shownVgroups, type DbState, type SchemaState } from '../sdb/db-state.ts';
 import { awaitVgroup } from './permitted-tables.ts';
 import { TableRights } from './table-rights.ts';
+
+/** Whether a table is listed. */
+export type ListingTest = (table: Pick<NamedTable, 'name' | 'schemaUid'>) => boolean;
 
 /** The tables of one database that a session may know of. */
 export class ListedTables {
@@ -35,16 +39,16 @@ export class ListedTables {
   }
 
   /**
-   * Returns the test for a table's name and the ordinal of its schema. Throws if a vgroup cannot tell
+   * Returns the test for a table of this database. Throws if a vgroup cannot tell
    * the tags of its tables. With `skipsChildren`, no child table passes, and no vgroup is asked.
    */
-  async test(skipsChildren = false): Promise<(name: string, schema: number) => boolean> {
+  async test(skipsChildren = false): Promise<ListingTest> {
     const listed = new Map<number, true | ReadonlySet<string>>();
     for (const schema of this.#schemas())
-      if (!skipsChildren || !schema.isStable) listed.set(schema.ordinal, await this.#names(schema));
-    return (name, schema) => {
-      const names = listed.get(schema);
-      return names === true || names?.has(name) === true;
+      if (!skipsChildren || !schema.isStable) listed.set(schema.uid, await this.#names(schema));
+    return (table) => {
+      const names = listed.get(table.schemaUid);
+      return names === true || names?.has(exactText(table.name)) === true;
     };
   }
 
@@ -67,10 +71,8 @@ export class ListedTables {
     if (isListed === undefined) return undefined;
     const { db } = this.#rights;
     const counts = new Map(db.vgroups.map(({ vgId }) => [vgId, 0]));
-    db.tables.forEach((name, ordinal) => {
-      const vgId = db.tables.vgId(ordinal);
-      if (isListed(exactText(name), schemaOfTable(db, ordinal).ordinal))
-        counts.set(vgId, counts.get(vgId)! + 1);
+    await db.tables.list().visit((table) => {
+      if (isListed(table)) counts.set(table.vgId, counts.get(table.vgId)! + 1);
     });
     return counts;
   }

@@ -36,7 +36,9 @@ export function vgroupsOfSources(
   stateTables: readonly { readonly name: string }[],
 ): Map<number, number> {
   const uids = new Set(stateTables.map(({ name }) => sourceUidOf(name)));
-  const vgIds = db.tables.vgIdsOf(uids);
+  const { tables } = db;
+  const vgIds = new Map<number, number>();
+  tables.locate(Float64Array.from(uids).sort(), (at) => vgIds.set(tables.uid(at), tables.vgId(at)));
   const existing = new Set(db.vgroups.map(({ vgId }) => vgId));
   for (const uid of uids) {
     const vgId = db.dropped.get(uid)?.vgIds[0];

@@ -1,4 +1,4 @@
-import { exactText, invalidOperation, rollupNameOf, sourceUidOf } from '@tdnode/common';
+import { invalidOperation, rollupNameOf, sourceUidOf } from '@tdnode/common';
 import {
   NO_SOURCE_COLUMN,
   type Dropped,
@@ -10,7 +10,6 @@ import { dropTablesRecords } from '../sdb/bounded-records.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { recordsOf } from '../sdb/dropped.ts';
 import { argumentOf } from '../sdb/rollups.ts';
-import { visitTableRows } from '../sdb/table-rows.ts';
 import { widenStates } from './follow-source.ts';
 import { checkNewRollup } from './rollup-statements.ts';
 import { vgroupsOfSources } from './state-tables.ts';
@@ -24,10 +23,9 @@ export function undropRollupRecords(db: DbState, entry: Dropped, name: string): 
   checkNewRollup(db, rollupNameOf(name));
   const { definition } = db.droppedRollups.get(entry.id)!;
   const source = requireIntactSource(db, definition, rollupNameOf(entry.name));
-  return recordsOf(entry, db.name).flatMap((record): SdbRecord[] => {
+  const definitions = recordsOf(entry, db.name).flatMap((record): SdbRecord[] => {
     if (record.kind === 'putSchema')
       return widenStates(db.name, { ...record, name }, definition, source.schema.columns);
-    if (record.kind === 'putTables') return dropTablesRecords(db.name, orphansIn(db, record.rows));
     if (record.kind === 'putStream')
       return [
         {
@@ -38,6 +36,7 @@ export function undropRollupRecords(db: DbState, entry: Dropped, name: string): 
     // The others complete `putStream`, and so are repeated with it.
     return [record];
   });
+  return [...definitions, ...dropTablesRecords(db.name, orphansOf(db, entry))];
 }
 
 function requireIntactSource(
@@ -69,11 +68,11 @@ function requireIntactSource(
 }
 
 /** The state tables whose source tables were purged. Those of a dropped vgroup do not come back anyway. */
-function orphansIn(db: DbState, rows: Uint8Array): DroppedTable[] {
+function orphansOf(db: DbState, { id }: Dropped): DroppedTable[] {
   const vgIds = new Set(db.vgroups.map(({ vgId }) => vgId));
   const tables: DroppedTable[] = [];
-  visitTableRows(rows, ({ name, uid, vgId }) => {
-    if (vgIds.has(vgId)) tables.push({ name: exactText(name), uid, vgId });
+  db.tables.childrenOf(id, 'dropped').visitAtOnce(({ text: name, uid, vgId }) => {
+    if (vgIds.has(vgId)) tables.push({ name, uid, vgId });
   });
   const sources = vgroupsOfSources(db, tables);
   return tables.filter(({ name }) => !sources.has(sourceUidOf(name)));

@@ -1,8 +1,15 @@
 /** What the records of undrop, split and restore do to the state. */
 import { assert } from '@tdnode/common';
 import type { RecordOf } from '@tdnode/contracts';
-import { vgroupOf, countTables, schemaOfTable, type DbState } from './db-state.ts';
+import {
+  vgroupOf,
+  countTables,
+  schemaOfTable,
+  type DbState,
+  type SchemaState,
+} from './db-state.ts';
 import { purge, putDropped, softDrop, softDropChildren, undrop, type Apply } from './dropped.ts';
+import { stageUndrop } from './renamed-children.ts';
 import type { SdbState } from './state.ts';
 import { visitTableRows } from './table-rows.ts';
 import { inheritTagValues } from './tag-values.ts';
@@ -10,6 +17,7 @@ import { inheritTagValues } from './tag-values.ts';
 type OperationRecord = RecordOf<
   | 'softDrop'
   | 'softDropChildren'
+  | 'stageUndrop'
   | 'undrop'
   | 'purge'
   | 'putDropped'
@@ -32,14 +40,14 @@ export function applyOperation(state: SdbState, record: OperationRecord, apply: 
       return softDrop(state, db!, record, apply);
     case 'softDropChildren':
       return softDropChildren(state, db!, record, apply);
+    case 'stageUndrop':
+      return stageUndrop(state.stages, db!, db!.dropped.get(record.id)!, record.name);
     case 'undrop':
       return undrop(state, db, record, apply);
     case 'purge':
       return purge(state, db, record.ids);
-    case 'putDropped': {
-      const { dropped } = record;
-      return putDropped(state, db, { ...dropped, records: dropped.records.slice() });
-    }
+    case 'putDropped':
+      return putDropped(state, db, record.dropped);
     case 'putTables':
       return putTables(db!, record.rows);
     case 'moveTables':
@@ -60,11 +68,13 @@ function moveTables(db: DbState, { from, to, uids }: RecordOf<'moveTables'>): vo
   const target = vgroupOf(db, to);
   // A vgroup that is restored in place of a lost one has the tags of its backup, which may be older.
   if (target.marks.parent === from) inheritTagValues(source.tagValues, target.tagValues);
-  for (const ordinal of db.tables.move(new Set(uids), to)) {
-    const schema = schemaOfTable(db, ordinal);
+  let schema: SchemaState | undefined;
+  db.tables.locate(Float64Array.from(uids).sort(), (ordinal) => {
+    if (schema?.uid !== db.tables.schemaUid(ordinal)) schema = schemaOfTable(db, ordinal);
+    db.tables.setVgroup(ordinal, to);
     countTables(schema, source, -1);
     countTables(schema, target, 1);
-  }
+  });
 }
 
 /** Skips tables whose vgroup was removed by `drop vgroup`, and undoes their earlier `setCreator`. */
@@ -77,7 +87,7 @@ function putTables(db: DbState, rows: Uint8Array): void {
     }
     const schema = db.schemaByUid.get(schemaUid);
     assert(schema !== undefined, 'a schema must exist before its tables');
-    db.tables.add(name, { uid, vgId, schema: schema.ordinal, created });
+    db.tables.add(name, { uid, vgId, schemaUid, created });
     countTables(schema, vgroup, 1);
   });
 }

@@ -12,11 +12,12 @@ import {
   type RecordOf,
   type SdbRecord,
 } from '@tdnode/contracts';
+import { OWN_SCHEMA } from '../pages/table-groups.ts';
 import { applyAlertRecord } from './apply-alerts.ts';
 import { applyFeedRecord } from './apply-feed.ts';
 import { applyOperation } from './apply-operations.ts';
 import { applyRenameDb, applyRenameTable } from './apply-renames.ts';
-import { expandCarrierRecord, type CarrierRecord } from './carrier-records.ts';
+import { applyCarrierRecord, type CarrierRecord } from './carrier-records.ts';
 import { revokeDropped } from './dropped-grants.ts';
 import { applyToUsers, removeGrants } from './apply-users.ts';
 import {
@@ -30,7 +31,9 @@ import {
   type VgroupState,
 } from './db-state.ts';
 import { MNODE_VGID } from './replication.ts';
-import { publishTables, stageTables } from './staged-tables.ts';
+import { discardStage, publishTables, stageTables } from './staged-tables.ts';
+import { forgetOptions } from './table-options.ts';
+import { forgetSchema, unlistSupertable } from './unlist.ts';
 import type { SdbState } from './state.ts';
 import { applySourceRecord } from './stream-sources.ts';
 import {
@@ -97,7 +100,7 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   dropMnode: (state, { dnodeId }) => void state.mnodes.delete(dnodeId),
   told(state) {
     state.dbs.forEach(beginWithTables);
-    state.stages.clear();
+    for (const id of state.stages.keys()) discardStage(state.stages, id);
   },
   batchPart: () => assert(false, 'a BatchReader must have removed the marker of a part'),
   skipIds,
@@ -125,7 +128,10 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   renameDb: applyRenameDb,
   renameTable: inDb(applyRenameTable),
   putSchema: inDb((db, record, state) => putSchema(state, db, record)),
-  dropStable: inDb((db, { uid }) => dropSupertable(db, uid)),
+  dropStable: inDb((db, { uid }) => {
+    const supertable = db.schemaByUid.get(uid);
+    if (supertable !== undefined) unlistSupertable(db, supertable, 'nobody');
+  }),
   putNormal: inDb(putNormal),
   putChildren: inDb((db, { runs, created, fill }, state) => {
     for (const run of runs) addChildren(state, db, run, created);
@@ -145,8 +151,7 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
     if (supertable !== undefined) supertable.isLocked = isLocked;
   }),
   setCreator: inDb(({ creators }, { user, runs }) => {
-    for (const { firstUid, count } of runs)
-      for (let uid = firstUid; uid < firstUid + count; uid++) creators.set(uid, user);
+    for (const { firstUid, count } of runs) creators.set(firstUid, user, count);
   }),
   setComment: inDb(({ comments }, { uid, comment }) => {
     if (comment === '') comments.delete(uid);
@@ -159,7 +164,7 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   setTableExpiry: inDb((db, { isOn, setAt }) => void (db.expirySetAt = isOn ? setAt : undefined)),
   setSealed: inDb((db, { vgId, uids }) => void (vgroupOf(db, vgId).sealed = uids)),
   putTables: operation,
-  stageTables: ({ stages }, record) => stageTables(stages, record),
+  stageTables: ({ stages, dbs }, record) => stageTables(stages, dbs.get(record.db), record),
   publishTables: inDb((db, { stage }, { stages }) => publishTables(stages, db, stage)),
 
   addVgroup: inDb((db, record, state) => addVgroup(state, db, record)),
@@ -180,11 +185,12 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
 
   softDrop: operation,
   softDropChildren: operation,
+  stageUndrop: operation,
   undrop: operation,
   purge: operation,
   putDropped: operation,
-  openCarrier: applyCarrierRecord,
-  closeCarrier: applyCarrierRecord,
+  openCarrier: carrier,
+  closeCarrier: carrier,
   hideVgroup: inDb((db, { vgId }) => void (vgroupOf(db, vgId).hidesWhenEmpty = true)),
   revokeDropped,
   putUndoable: inDb((db, { undoable }, state) => {
@@ -248,8 +254,8 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
 /** Every kind of record. record-costs.test.ts requires a case for each. */
 export const RECORD_KINDS = Object.keys(APPLIERS) as readonly SdbRecord['kind'][];
 
-function applyCarrierRecord(state: SdbState, record: CarrierRecord): void {
-  for (const one of expandCarrierRecord(state, record)) applyRecord(state, one);
+function carrier(state: SdbState, record: CarrierRecord): void {
+  applyCarrierRecord(state, record, applyRecord);
 }
 
 function setTagValues(state: SdbState, record: TagValuesRecord): void {
@@ -283,8 +289,8 @@ function putNormal(db: DbState, { uid, vgId, fill }: RecordOf<'putNormal'>): voi
   const schema = db.schemaByUid.get(uid);
   assert(schema !== undefined && schema.tables === 0, 'a normal table needs an unused schema');
   const vgroup = vgroupOf(db, vgId);
-  const { name, ordinal, created } = schema;
-  db.tables.add(encoder.encode(name), { uid, vgId, schema: ordinal, created });
+  const { name, created } = schema;
+  db.tables.add(encoder.encode(name), { uid, vgId, schemaUid: uid, created });
   countTables(schema, vgroup, 1);
   setFill(db, fill);
 }
@@ -389,10 +395,8 @@ function putSchema(state: SdbState, db: DbState, record: RecordOf<'putSchema'>):
     existing.nextTagId = record.nextTagId;
     return;
   }
-  const ordinal = db.freeSchemas.pop() ?? db.schemas.length;
   const { uid, name, isStable: isSupertable, created, schema, nextColId, nextTagId } = record;
   const entry: SchemaState = {
-    ordinal,
     uid,
     name,
     isStable: isSupertable,
@@ -403,7 +407,6 @@ function putSchema(state: SdbState, db: DbState, record: RecordOf<'putSchema'>):
     tables: 0,
     keep: undefined,
   };
-  db.schemas[ordinal] = entry;
   db.schemaByUid.set(uid, entry);
   if (isSupertable) db.supertables.set(name, entry);
   if (uid >= state.nextUid) state.nextUid = uid + 1;
@@ -417,7 +420,7 @@ function addChildren(state: SdbState, db: DbState, run: ChildRun, created: numbe
     const tables = EncodedTables.of(change.tables);
     for (const table = tables.rows(); table.next();) {
       const { uid, name } = table;
-      db.tables.add(name, { uid, vgId: run.vgId, schema: schema.ordinal, created });
+      db.tables.add(name, { uid, vgId: run.vgId, schemaUid: schema.uid, created });
       if (uid >= state.nextUid) state.nextUid = uid + 1;
     }
     countTables(schema, vgroup, tables.count);
@@ -426,13 +429,12 @@ function addChildren(state: SdbState, db: DbState, run: ChildRun, created: numbe
 }
 
 function dropTable(db: DbState, name: string): void {
-  const bytes = Buffer.from(name);
-  const ordinal = db.tables.find(bytes);
+  const ordinal = db.tables.findText(name);
   if (ordinal < 0) return;
   const schema = schemaOfTable(db, ordinal);
   countTables(schema, vgroupOf(db, db.tables.vgId(ordinal)), -1);
   forgetOptions(db, db.tables.uid(ordinal));
-  db.tables.remove(bytes);
+  db.tables.remove(ordinal);
   if (!schema.isStable) forgetSchema(db, schema);
 }
 
@@ -455,41 +457,11 @@ function hasStateTables({ supertables }: DbState): boolean {
 }
 
 function dropTablesOf(db: DbState, vgId: number): void {
-  db.tables.removeWhere((ordinal) => {
-    if (db.tables.vgId(ordinal) !== vgId) return false;
-    const schema = schemaOfTable(db, ordinal);
+  db.tables.list({ vgId }).visitAtOnce(({ uid, schemaUid, supertableUid }) => {
+    const schema = db.schemaByUid.get(schemaUid)!;
     schema.tables--;
-    forgetOptions(db, db.tables.uid(ordinal));
-    if (!schema.isStable) forgetSchema(db, schema);
-    return true;
+    forgetOptions(db, uid);
+    if (supertableUid === OWN_SCHEMA) forgetSchema(db, schema);
   });
-}
-
-function dropSupertable(db: DbState, uid: number): void {
-  const supertable = db.schemaByUid.get(uid);
-  if (supertable === undefined) return;
-  if (supertable.tables > 0) {
-    db.tables.removeWhere((ordinal) => {
-      if (db.tables.schema(ordinal) !== supertable.ordinal) return false;
-      countTables(supertable, vgroupOf(db, db.tables.vgId(ordinal)), -1);
-      forgetOptions(db, db.tables.uid(ordinal));
-      return true;
-    });
-  }
-  db.supertables.delete(supertable.name);
-  db.comments.delete(uid);
-  forgetSchema(db, supertable);
-}
-
-function forgetOptions(db: DbState, uid: number): void {
-  db.comments.delete(uid);
-  db.ttls.delete(uid);
-  db.creators.delete(uid);
-}
-
-function forgetSchema(db: DbState, schema: SchemaState): void {
-  db.schemas[schema.ordinal] = undefined;
-  db.freeSchemas.push(schema.ordinal);
-  db.schemaByUid.delete(schema.uid);
-  db.streams.delete(schema.uid);
+  db.tables.discardVgroup(vgId);
 }

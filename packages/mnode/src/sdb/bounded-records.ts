@@ -4,17 +4,18 @@
  */
 import { inPieces } from '@tdnode/common';
 import type { DroppedTable, RecordOf, SdbRecord } from '@tdnode/contracts';
-import { encodeTableRows, type TableEntry } from './table-rows.ts';
+import type { NamedTable } from '../pages/table-list.ts';
+import { encodeTableRows } from './table-rows.ts';
 
 /** The most tables that a record lists with their names: about 2 MiB with the longest names. */
 export const TABLES_PER_RECORD = 10_000;
-/** The most uids in a record: 4 MiB. Each `moveTables` takes a pass over all tables, so they are few. */
+/** The most uids in a record: 4 MiB. */
 const UIDS_PER_RECORD = 500_000;
 
 /** The records that add tables which their vnodes already have. */
 export function putTablesRecords(
   db: string,
-  tables: readonly TableEntry[],
+  tables: readonly NamedTable[],
 ): RecordOf<'putTables'>[] {
   return inPieces(tables, TABLES_PER_RECORD).map((piece) => ({
     kind: 'putTables',

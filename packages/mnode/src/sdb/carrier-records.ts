@@ -6,8 +6,11 @@
 import { assert } from '@tdnode/common';
 import type { Dropped, RecordOf, SdbRecord } from '@tdnode/contracts';
 import { encodeBatch } from './batch.ts';
-import { databaseRecords } from './definitions.ts';
-import { recordsOf, vgIdsWithRows } from './dropped.ts';
+import type { DbState } from './db-state.ts';
+import { databaseDefinitions, databaseRecords, fillRecord } from './definitions.ts';
+import { adoptDirectory, directoryRecords, emptyDirectory, freezeDirectory } from './directory.ts';
+import { recordsOf, vgIdsWithRows, type Apply } from './dropped.ts';
+import { recordsFrom, type RecordSource } from './frozen-records.ts';
 import type { SdbState } from './state.ts';
 
 /** The start of the name of every carrier. */
@@ -41,16 +44,48 @@ export function carrierName({ id }: Dropped): string {
   return CARRIER + id;
 }
 
-/** Returns the ordinary records that have the effect of `record`. */
-export function expandCarrierRecord(state: SdbState, record: CarrierRecord): SdbRecord[] {
-  const entry = state.dropped.get(record.id);
-  assert(entry !== undefined, `record ${record.kind} must name a dropped database: ${record.id}`);
-  return record.kind === 'openCarrier'
-    ? openingRecords(state, entry)
-    : closingRecords(state, entry);
+/** Applies the record. The directory moves between the dropped database and its carrier. */
+export function applyCarrierRecord(state: SdbState, record: CarrierRecord, apply: Apply): void {
+  const entry = entryOf(state, record);
+  const directories = state.droppedDirectories;
+  if (record.kind === 'openCarrier') {
+    for (const one of openingRecords(state, entry)) apply(state, one);
+    adoptDirectory(carrierOf(state, entry), directories.get(entry.id)!);
+    directories.set(entry.id, emptyDirectory());
+    return;
+  }
+  const carrier = carrierOf(state, entry);
+  const contents = [...databaseDefinitions(carrier), fillRecord(carrier.name, carrier)];
+  for (const one of closingRecords(entry, carrier, contents)) apply(state, one);
+  directories.set(entry.id, { tables: carrier.tables, dropped: carrier.dropped });
 }
 
-function openingRecords({ dnodes }: SdbState, entry: Dropped): SdbRecord[] {
+/** Returns the ordinary records that have the effect of `record`, for dnodes that do not know it. */
+export function expandCarrierRecord(state: SdbState, record: CarrierRecord): SdbRecord[] {
+  const entry = entryOf(state, record);
+  if (record.kind === 'closeCarrier') {
+    const carrier = carrierOf(state, entry);
+    return closingRecords(entry, carrier, databaseRecords(carrier));
+  }
+  const directory = freezeDirectory(state.droppedDirectories.get(entry.id)!);
+  const contents = directoryRecords(carrierName(entry), directory);
+  return recordsFrom([...openingRecords(state, entry), contents]);
+}
+
+function entryOf({ dropped }: SdbState, { kind, id }: CarrierRecord): Dropped {
+  const entry = dropped.get(id);
+  assert(entry !== undefined, `record ${kind} must name a dropped database: ${id}`);
+  return entry;
+}
+
+function carrierOf({ dbs }: SdbState, entry: Dropped): DbState {
+  const carrier = dbs.get(carrierName(entry));
+  assert(carrier !== undefined, `the carrier of ${entry.name} must be open`);
+  return carrier;
+}
+
+/** Returns the records that create a carrier, without its directory. */
+export function openingRecords({ dnodes }: SdbState, entry: Dropped): SdbRecord[] {
   const staying = [...dnodes.values()].filter(({ isDropping }) => !isDropping).length;
   return recordsOf(entry, carrierName(entry))
     .filter(({ kind }) => !LEFT_OUT.has(kind))
@@ -61,13 +96,15 @@ function openingRecords({ dnodes }: SdbState, entry: Dropped): SdbRecord[] {
     });
 }
 
-function closingRecords({ dbs }: SdbState, entry: Dropped): SdbRecord[] {
-  const carrier = dbs.get(carrierName(entry));
-  assert(carrier !== undefined, `the carrier of ${entry.name} must be open`);
+function closingRecords(
+  entry: Dropped,
+  carrier: DbState,
+  contents: readonly RecordSource[],
+): SdbRecord[] {
   const before = recordsOf(entry, entry.name);
   const records = encodeBatch([
     ...before.filter(({ kind }) => kind === 'putDb'),
-    ...databaseRecords(carrier).filter(({ kind }) => kind !== 'putDb'),
+    ...recordsFrom(contents).filter(({ kind }) => kind !== 'putDb'),
     ...before.filter(({ kind }) => LEFT_OUT.has(kind)),
   ]);
   const vgIds = vgIdsWithRows(carrier);

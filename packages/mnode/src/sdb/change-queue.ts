@@ -42,6 +42,15 @@ export function normalTableChanges(entry: SchemaDefinition): Change[] {
   ];
 }
 
+/** The changes that show an undropped table or supertable again. A child table has no schema of its own. */
+export function revealChanges(
+  schema: SchemaDefinition | undefined,
+  { uid, name }: Pick<SchemaDefinition, 'uid' | 'name'>,
+): Change[] {
+  const reveal: Change = { kind: 'reveal', uid, name };
+  return schema === undefined ? [reveal] : [schemaChange(schema), reveal];
+}
+
 /** Makes a vnode refuse tag values that the mnode does not know, if the cluster has the level for that. */
 export function tagGuardChanges(state: SdbState): Change[] {
   return levelInForce(state) >= Level.tagHistories ? [{ kind: 'guardTags', number: 0 }] : [];

@@ -22,8 +22,8 @@ import {
   type Supply,
 } from '@tdnode/sync';
 import { firstLogVersion } from '@tdnode/wal';
-import { CHECKPOINT_FILE, type Checkpoint } from './checkpoint.ts';
-import { emptyState } from './state.ts';
+import { CHECKPOINT_FILE } from './checkpoint-format.ts';
+import { emptyCheckpoint, type Checkpoint } from './checkpoint.ts';
 
 /**
  * A checkpoint or, in place of a corrupt one, a placeholder: an empty state at the version where
@@ -53,7 +53,7 @@ export function openCheckpoint(
     if (!(error instanceof CorruptionError)) throw error;
     const replica = inspectReplica(fs, dir);
     if (replica === undefined || votersAndStandby(replica.config).length < 2) throw error;
-    return { state: emptyState(), version: replica.logStart, bytes: 0, openError: error };
+    return { ...emptyCheckpoint(), version: replica.logStart, openError: error };
   }
 }
 

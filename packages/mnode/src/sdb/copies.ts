@@ -68,7 +68,10 @@ export function* putCopiesRecords(
 }
 
 /** The copies after a restore has given their tables new uids. */
-export function renumberedCopies(sets: CopySets, uids: ReadonlyMap<number, number>): CopySets {
+export function renumberedCopies(
+  sets: CopySets,
+  uids: Pick<ReadonlyMap<number, number>, 'get' | 'has'>,
+): CopySets {
   const renumbered: CopySets = new Map();
   for (const { owner, byUid } of sets.values()) {
     const copies = [...byUid.values()]

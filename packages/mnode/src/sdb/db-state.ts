@@ -8,7 +8,6 @@ import {
 } from '@tdnode/common';
 import type {
   AlertRule,
-  Dropped,
   Move,
   SupertableKeep,
   StreamState,
@@ -19,15 +18,14 @@ import type {
   RecordOf,
   StoredRollup,
 } from '@tdnode/contracts';
+import { DroppedObjects } from '../pages/dropped-objects.ts';
+import { TableIndex } from '../pages/table-index.ts';
 import { emptyFeed, type FeedState } from './feed-state.ts';
 import { TableCreators } from './table-creators.ts';
-import { TableIndex } from './table-index.ts';
 import type { TagValues } from './tag-values.ts';
 
 /** A supertable, or the schema of one normal table. */
 export interface SchemaState {
-  /** Index in `DbState.schemas`; it may change across a restart. */
-  readonly ordinal: number;
   readonly uid: number;
   name: string;
   readonly isStable: boolean;
@@ -99,7 +97,23 @@ export const NO_MARKS: VgroupMarks = {
   pinnedAt: 0,
 };
 
-export interface DbState {
+/** A table's `ttl`. The days count from `setAt`. */
+export interface Ttl {
+  readonly days: number;
+  readonly setAt: number;
+}
+
+/** What a database has in pages; see directory.ts. */
+export interface Directory {
+  tables: TableIndex;
+  /**
+   * The dropped objects that can be undropped. A table's id is its uid. A vgroup that was closed with
+   * its last table, below feature level 36, has its negated vgId.
+   */
+  dropped: DroppedObjects;
+}
+
+export interface DbState extends Directory {
   name: string;
   readonly created: number;
   /** The id of the database that it was restored from under the same name. */
@@ -118,16 +132,12 @@ export interface DbState {
   /** Index of the vgroup that takes the next table. */
   current: number;
   readonly supertables: Map<string, SchemaState>;
-  /** By ordinal, with holes where something was dropped. */
-  readonly schemas: (SchemaState | undefined)[];
-  readonly freeSchemas: number[];
   readonly schemaByUid: Map<number, SchemaState>;
-  readonly tables: TableIndex;
   readonly creators: TableCreators;
   /** By the uid of the table or supertable. */
   readonly comments: Map<number, string>;
-  /** By the uid of the table. The days count from `setAt`. */
-  readonly ttls: Map<number, { readonly days: number; readonly setAt: number }>;
+  /** By the uid of the table. */
+  readonly ttls: Map<number, Ttl>;
   /** With `expire_tables 1`, the time at which that or `keep` was last set. */
   expirySetAt: number | undefined;
   /** By the uid of the table that they write. */
@@ -139,11 +149,6 @@ export interface DbState {
   readonly transfers: Map<number, TransferState>;
   /** By name. */
   readonly views: Map<string, ViewDefinition>;
-  /**
-   * The dropped objects that can be undropped, by id, oldest first. A table's id is its uid. A
-   * vgroup that was closed with its last table, below feature level 36, has its negated vgId.
-   */
-  readonly dropped: Map<number, Dropped>;
   /** An index of the state supertables in `dropped`, by uid. */
   readonly droppedRollups: Map<number, DroppedRollup>;
   /** The deletes, updates and drops of columns that can be undone, by id, oldest first. */
@@ -176,8 +181,6 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     room: 0,
     current: 0,
     supertables: new Map(),
-    schemas: [],
-    freeSchemas: [],
     schemaByUid: new Map(),
     tables: new TableIndex(),
     creators: new TableCreators(),
@@ -189,7 +192,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     alerts: new Map(),
     transfers: new Map(),
     views: new Map(),
-    dropped: new Map(),
+    dropped: new DroppedObjects(),
     droppedRollups: new Map(),
     undoables: new Map(),
   };
@@ -247,7 +250,7 @@ export function userSupertables({ supertables }: DbState): SchemaState[] {
 
 /** The schema of a table by its ordinal in the index. */
 export function schemaOfTable(db: DbState, ordinal: number): SchemaState {
-  const schema = db.schemas[db.tables.schema(ordinal)];
+  const schema = db.schemaByUid.get(db.tables.schemaUid(ordinal));
   assert(schema !== undefined, `every table of ${db.name} must have a schema`);
   return schema;
 }

@@ -1,8 +1,15 @@
 /** Parts of the state as the records that would create them, for checkpoints, dropped objects and backups. */
 import type { FillMark, RecordOf, SdbRecord, StreamState, UserState } from '@tdnode/contracts';
 import { feedRecords } from './apply-feed.ts';
-import { NO_MARKS, type DbState, type SchemaState, type VgroupState } from './db-state.ts';
-import { encodeTableRows, entryOf } from './table-rows.ts';
+import {
+  NO_MARKS,
+  type DbState,
+  type SchemaState,
+  type Ttl,
+  type VgroupState,
+} from './db-state.ts';
+import { directoryRecords, freezeDirectory } from './directory.ts';
+import type { LateRecords, RecordSource } from './frozen-records.ts';
 import { resultOwnerRecords } from './result-owners.ts';
 
 /** Returns the records that recreate a user with grants, tokens and dialect. */
@@ -17,8 +24,8 @@ export function userRecords(user: UserState): SdbRecord[] {
   return records;
 }
 
-/** Returns the records that recreate a database, except for its tables and `fillRecord`. */
-export function databaseDefinitions(db: DbState): SdbRecord[] {
+/** Returns the records that recreate a database as it is now, except for its directory and `fillRecord`. */
+export function databaseDefinitions(db: DbState): RecordSource[] {
   const { name, created, options, inheritedId: id, automaticReplica: replica } = db;
   return [
     { kind: 'putDb', name, created, options },
@@ -26,9 +33,12 @@ export function databaseDefinitions(db: DbState): SdbRecord[] {
     ...(replica === 1 ? [] : [{ kind: 'setAutomaticReplica', db: name, replica } as const]),
     ...(db.isMarkedSpread ? [{ kind: 'markSpread', db: name } as const] : []),
     ...db.vgroups.flatMap((vgroup) => vgroupRecords(name, vgroup)),
-    ...[...db.schemaByUid.values()].flatMap((entry) => schemaRecords(name, entry)),
-    ...commentRecords(name, db, db.comments.keys()),
-    ...ttlRecords(name, db, db.ttls.keys()),
+    lateSchemaRecords(
+      name,
+      Array.from(db.schemaByUid.values(), (entry) => ({ ...entry })),
+    ),
+    lateCommentRecords(name, [...db.comments.keys()], [...db.comments.values()]),
+    lateTtlRecords(name, [...db.ttls.keys()], [...db.ttls.values()]),
     ...creatorRecords(name, (add) => db.creators.forEach(add)),
     ...expiryRecords(name, db),
     ...[...db.streams.values()].flatMap((stream) => streamRecords(name, stream)),
@@ -40,11 +50,6 @@ export function databaseDefinitions(db: DbState): SdbRecord[] {
       transfer,
     })),
     ...Array.from(db.views.values(), (view) => ({ kind: 'putView' as const, db: name, view })),
-    ...Array.from(db.dropped.values(), (dropped) => ({
-      kind: 'putDropped' as const,
-      db: name,
-      dropped,
-    })),
     ...Array.from(db.undoables.values(), (undoable) => ({
       kind: 'putUndoable' as const,
       db: name,
@@ -53,14 +58,25 @@ export function databaseDefinitions(db: DbState): SdbRecord[] {
   ];
 }
 
-/** Returns the records that recreate a whole database. */
-export function databaseRecords(db: DbState): SdbRecord[] {
-  const rows = encodeTableRows((add) =>
-    db.tables.forEach((name, ordinal) => add(entryOf(db, name, ordinal))),
-  );
+/** Each normal table has a schema, and may have a comment and a ttl, so these three lists can be long. */
+function* lateSchemaRecords(db: string, copies: readonly SchemaState[]): LateRecords {
+  for (const entry of copies) yield* schemaRecords(db, entry);
+}
+
+function* lateCommentRecords(db: string, uids: number[], comments: string[]): LateRecords {
+  for (const [at, uid] of uids.entries())
+    yield { kind: 'setComment', db, uid, comment: comments[at]! };
+}
+
+function* lateTtlRecords(db: string, uids: number[], ttls: Ttl[]): LateRecords {
+  for (const [at, uid] of uids.entries()) yield { kind: 'setTtl', db, uid, ...ttls[at]! };
+}
+
+/** Returns the records that recreate a whole database as it is now. */
+export function databaseRecords(db: DbState): RecordSource[] {
   return [
     ...databaseDefinitions(db),
-    { kind: 'putTables', db: db.name, rows },
+    directoryRecords(db.name, freezeDirectory(db)),
     fillRecord(db.name, db),
   ];
 }
@@ -71,10 +87,7 @@ export function fillRecord(db: string, { room, current }: FillMark): SdbRecord {
 }
 
 /** Returns the records that recreate a supertable or the schema of a normal table. */
-export function schemaRecords(
-  db: string,
-  entry: Omit<SchemaState, 'ordinal' | 'tables'>,
-): SdbRecord[] {
+export function schemaRecords(db: string, entry: Omit<SchemaState, 'tables'>): SdbRecord[] {
   const { uid, name, isStable: isSupertable, created, nextColId, nextTagId, schema, keep } = entry;
   const records: SdbRecord[] = [
     {
@@ -127,16 +140,16 @@ export function ttlRecords(
 /** Returns the records that count the tables that `fill` adds for their creators, if they have any. */
 export function creatorRecords(
   db: string,
-  fill: (add: (uid: number, user: string | undefined) => void) => void,
+  fill: (add: (firstUid: number, user: string | undefined, count?: number) => void) => void,
 ): RecordOf<'setCreator'>[] {
   const byUser = new Map<string, { firstUid: number; count: number }[]>();
-  fill((uid, user) => {
+  fill((firstUid, user, count = 1) => {
     if (user === undefined) return;
     const runs = byUser.get(user) ?? [];
     const last = runs.at(-1);
     if (last === undefined) byUser.set(user, runs);
-    if (last !== undefined && last.firstUid + last.count === uid) last.count++;
-    else runs.push({ firstUid: uid, count: 1 });
+    if (last !== undefined && last.firstUid + last.count === firstUid) last.count += count;
+    else runs.push({ firstUid, count });
   });
   return Array.from(byUser, ([user, runs]) => ({ kind: 'setCreator', db, user, runs }));
 }

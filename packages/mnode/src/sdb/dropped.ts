@@ -1,21 +1,23 @@
 /**
- * Drops that can be undone. A dropped object leaves the catalog and is kept as the records that
- * would create it again. Vnodes hide dropped tables. Below feature level 36, a vgroup whose last
- * table is dropped is closed: it becomes a dropped object under its negated vgId, and its vnodes wait in the folder
- * vnode_bak. See docs/internals/formats/mnode.md.
+ * Drops that can be undone. A dropped object leaves the catalog and is kept as the records that would
+ * create it again. The children of a supertable stay in the index, with another owner, and a database
+ * keeps its directory. Vnodes hide dropped tables.
+ *
+ * Below feature level 36, a vgroup whose last table is dropped is closed: it becomes a dropped object
+ * under its negated vgId, and its vnodes wait in the folder vnode_bak. See docs/internals/formats/mnode.md.
  */
-import { exactText, isStateTableName } from '@tdnode/common';
 import {
   encodeChanges,
-  type Change,
   type Dropped,
   type DroppedTable,
   type RecordOf,
   type SdbRecord,
 } from '@tdnode/contracts';
+import type { DropFilter } from '../pages/dropped-objects.ts';
 import { BatchEncoder, decodeBatch, encodeBatch } from './batch.ts';
-import { append, lastChangeOf, schemaChange } from './change-queue.ts';
+import { append, lastChangeOf, revealChanges } from './change-queue.ts';
 import {
+  countTables,
   schemaOfTable,
   vgroupOf,
   type DbState,
@@ -25,22 +27,28 @@ import {
 import {
   commentRecords,
   creatorRecords,
-  databaseRecords,
+  databaseDefinitions,
+  fillRecord,
   schemaRecords,
   streamRecords,
   ttlRecords,
   vgroupRecords,
 } from './definitions.ts';
+import {
+  addDroppedRecord,
+  adoptDirectory,
+  noteDroppedRollup,
+  withoutDirectory,
+} from './directory.ts';
+import { recordsFrom } from './frozen-records.ts';
+import { childName, childPrefix, takeRenamedChildren } from './renamed-children.ts';
 import { userTableCount } from './rollups.ts';
+import { discardStage } from './staged-tables.ts';
 import { findAlert, findTopic, findTransfer, type SdbState } from './state.ts';
 import { followRenamed } from './table-grants.ts';
-import {
-  encodeTableRow,
-  encodeTableRows,
-  entryOf,
-  visitTableRows,
-  type TableEntry,
-} from './table-rows.ts';
+import { forgetOptions } from './table-options.ts';
+import { encodeTableRow, encodeTableRows, visitTableRows } from './table-rows.ts';
+import { unlistSupertable } from './unlist.ts';
 
 /** The type of `applyRecord`, which is passed in as an argument. */
 export type Apply = (state: SdbState, record: SdbRecord) => void;
@@ -54,27 +62,36 @@ export interface Undropped {
 type SoftDrop = RecordOf<'softDrop'>;
 type Undrop = RecordOf<'undrop'>;
 
-/** Maximum number of changes in one payload. */
-const CHANGES_PER_PAYLOAD = 10_000;
-
 const encoder = new TextEncoder();
 /** For the few records of one table. */
 const tableEncoder = new BatchEncoder();
 
-/** Returns the dropped objects of a database or, without `db`, the dropped databases. */
-export function droppedIn(state: SdbState, db: DbState | undefined): Map<number, Dropped> {
-  return (db ?? state).dropped;
+/** Returns the dropped objects of a database or, without `db`, the dropped databases. Oldest first. */
+export function droppedIn(
+  state: SdbState,
+  db: DbState | undefined,
+  filter: DropFilter,
+): Iterable<Dropped> {
+  if (db !== undefined) return db.dropped.values(filter);
+  const { name, droppedBy = Infinity, accepts } = filter;
+  return [...state.dropped.values()].filter(
+    (entry) =>
+      entry.name === (name ?? entry.name) &&
+      entry.droppedAt <= droppedBy &&
+      accepts?.(entry) !== false,
+  );
 }
 
-/** Adds a dropped object and, for a rollup, its entry in `droppedRollups`. */
+/** Applies `putDropped`, whose object has its tables among its records. */
 export function putDropped(state: SdbState, db: DbState | undefined, entry: Dropped): void {
-  const { id: uid, name } = entry;
-  droppedIn(state, db).set(uid, entry);
-  if (db === undefined || !isStateTableName(name)) return;
-  const records = decodeBatch(entry.records);
-  const definition = records.find((record) => record.kind === 'setRollup')?.rollup;
-  const keep = records.find((record) => record.kind === 'setStableKeep')?.days;
-  if (definition !== undefined) db.droppedRollups.set(uid, { uid, name, keep, definition });
+  if (db !== undefined) {
+    addDroppedRecord(db, entry);
+    noteDroppedRollup(db, db.dropped.get(entry.id)!);
+    return;
+  }
+  const { directory, records } = withoutDirectory(entry.records);
+  state.dropped.set(entry.id, { ...entry, records });
+  state.droppedDirectories.set(entry.id, directory);
 }
 
 /** Returns the entries of those of `vgIds` that are closed. */
@@ -82,10 +99,14 @@ export function closedVgroups(db: DbState, vgIds: readonly number[]): Dropped[] 
   return vgIds.flatMap((vgId) => db.dropped.get(-vgId) ?? []);
 }
 
+/** The ids of a database's closed vgroups. */
+export function closedVgIds({ dropped }: Pick<DbState, 'dropped'>): number[] {
+  return dropped.others.filter(({ what }) => what === 'vgroup').map(({ id }) => -id);
+}
+
 /** The open and the closed vgroups of a database. */
-export function vgIdsWithRows({ vgroups, dropped }: DbState): number[] {
-  const closed = [...dropped.values()].filter(({ what }) => what === 'vgroup');
-  return [...vgroups.map(({ vgId }) => vgId), ...closed.flatMap((one) => one.vgIds)];
+export function vgIdsWithRows(db: DbState): number[] {
+  return [...db.vgroups.map(({ vgId }) => vgId), ...closedVgIds(db)];
 }
 
 /** Moves a database, supertable or table from the catalog to the dropped objects. */
@@ -93,7 +114,7 @@ export function softDrop(state: SdbState, db: DbState, record: SoftDrop, apply: 
   const supertable = db.supertables.get(record.name);
   if (record.name === '') dropDatabase(state, db, record, apply);
   else if (supertable === undefined) dropTable(state, db, record, apply);
-  else dropSupertable(state, db, supertable, record, apply);
+  else dropSupertable(db, supertable, record);
 }
 
 function dropDatabase(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply): void {
@@ -103,40 +124,36 @@ function dropDatabase(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply
     const own = user.grants?.filter((grant) => grant.db === name) ?? [];
     return own.length === 0 ? [] : [{ kind: 'setGrants', user: user.name, grants: own }];
   });
-  const records = encodeBatch([...databaseRecords(db), ...grants]);
+  const records = encodeBatch([
+    ...recordsFrom(databaseDefinitions(db)),
+    fillRecord(name, db),
+    ...grants,
+  ]);
   const vgIds = vgIdsWithRows(db);
   const what = { id, what: 'database', name, droppedAt, stableUid: 0 } as const;
   state.dropped.set(id, { ...what, tables: userTableCount(db), vgIds, records });
+  state.droppedDirectories.set(id, { tables: db.tables, dropped: db.dropped });
   apply(state, { kind: 'dropDb', name, vgIds });
 }
 
-function dropSupertable(
-  state: SdbState,
-  db: DbState,
-  supertable: SchemaState,
-  { id, name, droppedAt }: SoftDrop,
-  apply: Apply,
-): void {
-  const vgIds = new Set<number>();
-  const uids = [supertable.uid];
-  const rows = encodeTableRows((add) =>
-    db.tables.forEach((child, ordinal) => {
-      if (db.tables.schema(ordinal) !== supertable.ordinal) return;
-      vgIds.add(db.tables.vgId(ordinal));
-      uids.push(db.tables.uid(ordinal));
-      add(entryOf(db, child, ordinal));
-    }),
-  );
-  const records = encodeBatch([
-    ...definitionOf(db, supertable),
-    ...creatorRecords('', (add) => uids.forEach((uid) => add(uid, db.creators.get(uid)))),
-    { kind: 'putTables', db: '', rows },
-    ...commentRecords('', db, uids),
-    ...ttlRecords('', db, uids),
-  ]);
-  const what = { id, what: 'stable', name, droppedAt, stableUid: 0 } as const;
-  putDropped(state, db, { ...what, tables: supertable.tables, vgIds: [...vgIds], records });
-  apply(state, { kind: 'dropStable', db: db.name, uid: supertable.uid });
+function dropSupertable(db: DbState, supertable: SchemaState, drop: SoftDrop): void {
+  const { id, name, droppedAt } = drop;
+  const { tables } = supertable;
+  const definition = definitionOf(db, supertable);
+  const { vgIds, options } = unlistSupertable(db, supertable, 'dropped');
+  const records = encodeBatch([...definition, ...options]);
+  const entry: Dropped = {
+    id,
+    what: 'stable',
+    name,
+    droppedAt,
+    stableUid: 0,
+    tables,
+    vgIds,
+    records,
+  };
+  db.dropped.add(entry);
+  noteDroppedRollup(db, entry);
   append(db.vgroups, [{ kind: 'hide', uids: [supertable.uid], isComplete: false }]);
 }
 
@@ -159,7 +176,7 @@ function keepTable(
 ): DroppedTable {
   const ordinal = db.tables.findText(name);
   const schema = schemaOfTable(db, ordinal);
-  const table = entryOf(db, Buffer.from(name), ordinal);
+  const table = db.tables.tableAt(ordinal);
   const { uid, vgId } = table;
   const records = tableEncoder.encodeBare([
     ...(schema.isStable ? [] : definitionOf(db, schema)),
@@ -168,7 +185,7 @@ function keepTable(
     ...commentRecords('', db, [uid]),
     ...ttlRecords('', db, [uid]),
   ]);
-  db.dropped.set(uid, {
+  db.dropped.add({
     id: uid,
     what: 'table',
     name,
@@ -213,7 +230,7 @@ function dropTable(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply): 
   if (vgroup.tables > 0 || vgroup.hidesWhenEmpty) return;
   const common = { droppedAt: drop.droppedAt, vgIds: [vgId] };
   const closed = { id: -vgId, what: 'vgroup', name: '', stableUid: 0, tables: 0 } as const;
-  db.dropped.set(-vgId, { ...common, ...closed, records: encodeBatch(vgroupRecords('', vgroup)) });
+  db.dropped.add({ ...common, ...closed, records: encodeBatch(vgroupRecords('', vgroup)) });
   apply(state, { kind: 'dropVgroup', db: db.name, vgId });
 }
 
@@ -233,43 +250,25 @@ export function undrop(
   record: Undrop,
   apply: Apply,
 ): void {
-  const entry = droppedIn(state, db).get(record.id)!;
-  droppedIn(state, db).delete(record.id);
-  if (db === undefined) return undropDatabase(state, entry, record.name, apply);
-  db.droppedRollups.delete(record.id);
+  const { id, name } = record;
+  const entry = (db ?? state).dropped.get(id)!;
+  (db ?? state).dropped.delete(id);
+  if (db === undefined) return undropDatabase(state, entry, name, apply);
+  db.droppedRollups.delete(id);
   for (const closed of closedVgroups(db, entry.vgIds)) {
     db.dropped.delete(closed.id);
     for (const one of recordsOf(closed, db.name)) apply(state, one);
     forceResync(vgroupOf(db, -closed.id));
   }
-  const { name } = record;
-  const reveals = new Map<number, Change[]>(db.vgroups.map(({ vgId }) => [vgId, []]));
-  const rename = (table: TableEntry): TableEntry => {
-    const old = exactText(table.name);
-    const own = entry.what === 'stable' ? childName(old, entry.name, name) : name;
-    if (entry.what === 'table' || own !== old)
-      reveals.get(table.vgId)?.push({ kind: 'reveal', uid: table.uid, name: own });
-    return { ...table, name: encoder.encode(own) };
-  };
-  for (const one of recordsOf(entry, db.name)) {
-    if (one.kind === 'putSchema') apply(state, { ...one, name });
-    else if (one.kind !== 'putTables') apply(state, one);
-    else {
-      const rows = encodeTableRows((add) =>
-        visitTableRows(one.rows, (table) => add(rename(table))),
-      );
-      apply(state, { ...one, rows });
-    }
-  }
-  const schema = db.schemaByUid.get(entry.id);
-  for (const vgroup of entry.what === 'stable' ? db.vgroups : [vgroupOf(db, entry.vgIds[0]!)]) {
-    const changes = [
-      ...(schema === undefined ? [] : [schemaChange(schema)]),
-      ...reveals.get(vgroup.vgId)!,
-    ];
-    if (entry.what === 'stable') changes.push({ kind: 'reveal', uid: entry.id, name });
-    for (let at = 0; at < changes.length; at += CHANGES_PER_PAYLOAD)
-      append([vgroup], changes.slice(at, at + CHANGES_PER_PAYLOAD));
+  for (const one of recordsOf(entry, db.name)) apply(state, renamedTo(name, one));
+  const schema = db.schemaByUid.get(id);
+  const changes = revealChanges(schema, { uid: id, name });
+  if (entry.what === 'table') append([vgroupOf(db, entry.vgIds[0]!)], changes);
+  else {
+    const withRenames = listChildren(state, db, entry, schema!);
+    for (const vgroup of db.vgroups)
+      for (const payload of withRenames.get(vgroup.vgId) ?? [encodeChanges(changes)])
+        vgroup.changes.payloads.push(payload);
   }
   if (name === entry.name) return undefined;
   return followRenamed(state, db.name, (table) => {
@@ -278,14 +277,45 @@ export function undrop(
   });
 }
 
+/** Gives a record of a dropped table or supertable the name under which that returns. */
+function renamedTo(name: string, record: SdbRecord): SdbRecord {
+  if (record.kind === 'putSchema') return { ...record, name };
+  if (record.kind !== 'putTables') return record;
+  const rows = encodeTableRows((add) =>
+    visitTableRows(record.rows, (table) => add({ ...table, name: encoder.encode(name) })),
+  );
+  return { ...record, rows };
+}
+
 /**
- * Returns a child table's name when its supertable is restored as `newSupertable`. Under a new name
- * the children get a prefix, so that their old names stay free for the children of a supertable
- * that has replaced the dropped one.
+ * Puts the children of an undropped supertable back into the catalog. If they get new names, returns
+ * the changes for each vgroup that has one of them.
  */
-export function childName(child: string, supertable: string, newSupertable: string): string {
-  if (isStateTableName(child)) return child;
-  return newSupertable === supertable ? child : `${newSupertable}_${child}`;
+function listChildren(
+  { stages }: SdbState,
+  db: DbState,
+  entry: Dropped,
+  supertable: SchemaState,
+): ReadonlyMap<number, readonly Uint8Array[]> {
+  const { tables } = db;
+  const isRenamed = childPrefix(entry.name, supertable.name) !== '';
+  const renamed = isRenamed ? takeRenamedChildren(stages, db, entry, supertable.name) : undefined;
+  // An earlier undrop under another name may have failed.
+  discardStage(stages, -entry.id);
+  if (renamed !== undefined) tables.handOver('dropped', 'nobody', entry.id);
+  tables.handOver(renamed ?? 'dropped', 'catalog', entry.id);
+  const children = tables.childrenOf(entry.id);
+  for (const [vgId, count] of children.countByVgroup()) {
+    const vgroup = db.vgroupById.get(vgId);
+    if (vgroup !== undefined) {
+      countTables(supertable, vgroup, count);
+      continue;
+    }
+    // `drop vgroup` has given up the rows of these tables.
+    children.where({ vgId }).visitAtOnce(({ uid }) => forgetOptions(db, uid));
+    tables.discardVgroup(vgId, entry.id);
+  }
+  return renamed?.payloads ?? new Map();
 }
 
 /**
@@ -317,6 +347,8 @@ function undropDatabase(state: SdbState, entry: Dropped, name: string, apply: Ap
     const own = record.grants!.map((grant) => ({ ...grant, db: name }));
     apply(state, { ...record, grants: [...others, ...own] });
   }
+  adoptDirectory(state.dbs.get(name)!, state.droppedDirectories.get(entry.id)!);
+  state.droppedDirectories.delete(entry.id);
   followRenamed(state, entry.name, () => ({ db: name }));
 }
 
@@ -342,12 +374,20 @@ function forceResync(vgroup: VgroupState): void {
  * is removed with its last dropped table.
  */
 export function purge(state: SdbState, db: DbState | undefined, ids: readonly number[]): void {
-  const entries = ids.flatMap((id) => droppedIn(state, db).get(id) ?? []);
-  for (const id of ids) droppedIn(state, db).delete(id);
-  if (db === undefined) return;
+  if (db === undefined) {
+    for (const id of ids) state.dropped.delete(id);
+    for (const id of ids) state.droppedDirectories.delete(id);
+    return;
+  }
+  const entries = ids.flatMap((id) => db.dropped.get(id) ?? []);
+  for (const id of ids) db.dropped.delete(id);
   const supertables = new Set(entries.filter(({ what }) => what === 'stable').map(({ id }) => id));
-  for (const uid of supertables) db.droppedRollups.delete(uid);
-  for (const uid of supertables) append(db.vgroups, [{ kind: 'dropStable', uid }]);
+  for (const uid of supertables) {
+    db.droppedRollups.delete(uid);
+    discardStage(state.stages, -uid);
+    db.tables.handOver('dropped', 'nobody', uid);
+    append(db.vgroups, [{ kind: 'dropStable', uid }]);
+  }
   const tables = entries
     .filter(({ what }) => what === 'table')
     .map(({ id, vgIds }) => ({ uid: id, vgId: vgIds[0]! }));
@@ -362,10 +402,10 @@ export function purge(state: SdbState, db: DbState | undefined, ids: readonly nu
 
 /** Removes the dropped children of purged supertables, and the closed vgroups without a dropped table. */
 function purgeDependents(db: DbState, supertables: ReadonlySet<number>): void {
-  const needed = new Set<number>();
-  for (const { id, what, stableUid: supertableUid, vgIds } of db.dropped.values()) {
-    if (supertables.has(supertableUid)) db.dropped.delete(id);
-    else if (what !== 'vgroup') for (const vgId of vgIds) needed.add(vgId);
-  }
-  for (const id of db.dropped.keys()) if (id < 0 && !needed.has(-id)) db.dropped.delete(id);
+  const { dropped } = db;
+  const children = dropped.values({ accepts: ({ stableUid }) => supertables.has(stableUid) });
+  for (const { id } of children) dropped.delete(id);
+  const needed = dropped.vgIds;
+  for (const { id, what } of dropped.others)
+    if (what === 'vgroup' && !needed.has(-id)) dropped.delete(id);
 }

@@ -198,6 +198,7 @@ const RULES: { readonly [Kind in SdbRecord['kind']]: Rule<RecordOf<Kind>> } = {
   told: nothing,
   batchPart: nothing,
   stageTables: nothing,
+  stageUndrop: nothing,
   reserveIds: nothing,
   markSpread: nothing,
   setAutomaticReplica: nothing,

@@ -36,7 +36,7 @@ function* userDataOf({ dbs, dropped, users }: SdbState): Generator<string> {
 
 function isMonitorOnly({
   name,
-  schemas,
+  schemaByUid,
   alerts,
   views,
   transfers,
@@ -45,5 +45,5 @@ function isMonitorOnly({
 }: DbState): boolean {
   if (name !== 'log') return false;
   if ([alerts, views, transfers, feed.topics, dropped].some(({ size }) => size > 0)) return false;
-  return schemas.every((schema) => schema === undefined || MONITOR_TABLES.includes(schema.name));
+  return [...schemaByUid.values()].every((schema) => MONITOR_TABLES.includes(schema.name));
 }

@@ -46,6 +46,8 @@ export interface MnodeReplication {
   readonly segmentBytes?: number;
   /** WAL bytes since the last checkpoint that trigger a new one. Defaults to 4 MiB. */
   readonly checkpointAfterWalBytes?: number;
+  /** Changed pages of fewer bytes than this stay in the checkpoint's own file. */
+  readonly inlinePageBytes?: number;
   /**
    * Schedules the end of the current batch; all writes until then share one fsync. Defaults to
    * `setImmediate`.

@@ -10,7 +10,7 @@ import { defaultMnodeConfig } from '../config.ts';
 import { encodeCheckpoint, readCheckpoint } from './checkpoint.ts';
 import { SdbMachine } from './sdb-machine.ts';
 
-const TABLES = 20_000;
+const TABLES = 40_000;
 const DIR = '/mnode';
 
 /** A state machine with one large supertable, whose checkpoint is being written. */
@@ -87,7 +87,7 @@ test('the checkpoint includes tables that are dropped while it is written', () =
   expect(bench.fs.exists(`${DIR}/checkpoint`)).toBe(false);
   let tasks = 1;
   while (bench.runTask()) tasks++;
-  expect(tasks).toBeGreaterThan(TABLES / 4096);
+  expect(tasks).toBeGreaterThan(TABLES / 8192);
   expect([bench.written, bench.machine.filesVersion]).toEqual([1, 5]);
   expect(Buffer.compare(bench.fs.readFile(`${DIR}/checkpoint`), bench.reported)).toBe(0);
   expect(readCheckpoint(bench.fs, DIR).state.dbs.get('d')?.tables.size).toBe(TABLES);

@@ -1,4 +1,3 @@
-import { crc32 } from 'node:zlib';
 import {
   assert,
   type Clock,
@@ -12,25 +11,18 @@ import type { LogRecord } from '@tdnode/wal';
 import { applyRecord } from './apply.ts';
 import { BatchReader } from './batch.ts';
 import { queueChanges } from './change-queue.ts';
-import { CheckpointFile } from './checkpoint-file.ts';
-import { CheckpointHealth } from './checkpoint-health.ts';
+import { INLINE_PAGE_BYTES, type CheckpointFile } from './checkpoint-file.ts';
+import { CheckpointFolder } from './checkpoint-folder.ts';
 import { CheckpointRefill, openCheckpoint, type OpenedCheckpoint } from './checkpoint-refill.ts';
-import {
-  CHECKPOINT_FILE,
-  checkpointImage,
-  readCheckpoint,
-  type CheckpointImage,
-} from './checkpoint.ts';
+import { checkpointImage, readCheckpoint, type CheckpointImage } from './checkpoint.ts';
 import type { EarlyCheckpoint } from './early-checkpoint.ts';
+import type { StoredPages } from './page-files.ts';
 import { UndecidedError, deposed, undone } from './refusals.ts';
 import type { SdbState } from './state.ts';
 import { CommitWaiters } from './commit-waiters.ts';
 
 /** WAL bytes after which a checkpoint is written. Replaying 4 MiB takes well under a second. */
 const CHECKPOINT_AFTER_WAL_BYTES = 4 * 1024 * 1024;
-
-/** A checkpoint up to this size is written synchronously. */
-const SYNC_WRITE_BYTES = 512 * 1024;
 
 /** The dependencies of an `SdbMachine`. */
 export interface MachineOptions {
@@ -46,6 +38,7 @@ export interface MachineOptions {
   readonly early?: EarlyCheckpoint | undefined;
   /** WAL bytes since the last checkpoint that trigger a new one. */
   readonly checkpointAfterWalBytes: number | undefined;
+  readonly inlinePageBytes?: number | undefined;
   /** Schedules a task for a later event loop iteration. */
   readonly soon: (task: () => void) => void;
 }
@@ -75,7 +68,7 @@ export class SdbMachine implements StateMachine {
   readonly #dir: string;
   readonly #onRole: (role: Role) => void;
   readonly #checkpointAfterWalBytes: number;
-  readonly #health: CheckpointHealth;
+  readonly #folder: CheckpointFolder;
   #state!: SdbState;
   #batches = new BatchReader();
   #filesVersion = 0;
@@ -87,7 +80,8 @@ export class SdbMachine implements StateMachine {
    * adds `#checkpointAfterWalBytes`, to bring the next one forward.
    */
   #logBytes = 0;
-  #checkpointFileBytes = 0;
+  /** The WAL bytes that justify the cost of the next checkpoint, judged by the last one. */
+  #worthwhileLogBytes = 0;
 
   /**
    * Reads the checkpoint. If it is corrupt, sets `openError`, or throws CorruptionError if there is
@@ -96,15 +90,16 @@ export class SdbMachine implements StateMachine {
   constructor(options: MachineOptions) {
     const { fs, dir, onRole, checkpointAfterWalBytes, soon } = options;
     this.#soon = soon;
-    this.#health = new CheckpointHealth(options);
     this.#fs = fs;
     this.#dir = dir;
     this.#onRole = onRole;
     this.#checkpointAfterWalBytes = checkpointAfterWalBytes ?? CHECKPOINT_AFTER_WAL_BYTES;
+    this.#folder = new CheckpointFolder(options, options.inlinePageBytes ?? INLINE_PAGE_BYTES);
     this.refill = new CheckpointRefill(options, this);
     this.#load(openCheckpoint(fs, dir, () => options.early?.take() ?? readCheckpoint(fs, dir)));
-    if (this.openError !== undefined)
-      options.logger.error('SDB', `${this.openError.message}; restoring it from another mnode`);
+    // A crash may have left the files of a checkpoint that was never installed.
+    if (this.openError === undefined) this.#folder.removeOutdated();
+    else options.logger.error('SDB', `${this.openError.message}; restoring it from another mnode`);
   }
 
   get state(): SdbState {
@@ -136,7 +131,7 @@ export class SdbMachine implements StateMachine {
 
   /** Whether the WAL has grown enough since the last checkpoint to warrant a new one. */
   get wantsCheckpoint(): boolean {
-    const limit = Math.max(this.#checkpointAfterWalBytes, this.#checkpointFileBytes / 4);
+    const limit = Math.max(this.#checkpointAfterWalBytes, this.#worthwhileLogBytes);
     return !this.isCheckpointing && this.#logBytes > limit;
   }
 
@@ -201,26 +196,29 @@ export class SdbMachine implements StateMachine {
         done(error);
       }
     };
-    const writeNext = (file: CheckpointFile): void => {
+    const writeNext = (file: CheckpointFile, hasPaused: boolean): void => {
       if (this.#writing !== file) return;
-      runOrFail(() => {
-        if (file.writeSome()) this.#soon(() => writeNext(file));
-        else file.syncLater((error) => runOrFail(() => install(file, error)));
-      });
-    };
-    const install = (file: CheckpointFile, error: Error | undefined): void => {
-      if (error !== undefined) throw error;
-      file.install();
-      this.#written(file);
-      done();
+      const goOn = (error?: Error): void =>
+        runOrFail(() => {
+          if (error !== undefined) throw error;
+          writeNext(file, true);
+        });
+      const step = file.writeSome();
+      if (step === 'installed') {
+        this.#written(file);
+        done();
+      } else if (step === 'paused') {
+        this.#soon(goOn);
+      } else if (hasPaused && step.syncLater !== undefined) {
+        step.syncLater(goOn);
+      } else {
+        step.sync();
+        writeNext(file, hasPaused);
+      }
     };
     runOrFail(() => {
-      const file = new CheckpointFile(this.#fs, this.#dir, image);
-      this.#writing = file;
-      if (image.byteLength > SYNC_WRITE_BYTES) return writeNext(file);
-      file.finish();
-      this.#written(file);
-      return done();
+      this.#writing = this.#folder.begin(image);
+      writeNext(this.#writing, false);
     });
   }
 
@@ -241,61 +239,65 @@ export class SdbMachine implements StateMachine {
     this.#written(file);
   }
 
-  #written({ version, byteLength }: CheckpointFile): void {
+  #written({ version, fileBytes, pageBytes, stored }: CheckpointFile): void {
     this.#writing = undefined;
     this.#filesVersion = version;
-    this.#checkpointFileBytes = byteLength;
-    this.#health.replaced();
+    this.#worthwhileLogBytes = worthwhileLogBytes(fileBytes, pageBytes, stored);
+    this.#folder.use(stored);
+    this.#folder.removeOutdated();
   }
 
   #abandon(): void {
-    this.#writing?.abandon();
+    if (this.#writing !== undefined) this.#folder.abandon(this.#writing);
     this.#writing = undefined;
+  }
+
+  /** Frees some of the memory of tables that were purged or discarded. Call it at short intervals. */
+  tidy(): void {
+    const { dbs, droppedDirectories } = this.#state;
+    for (const { tables } of dbs.values()) tables.tidy();
+    for (const { tables } of droppedDirectories.values()) tables.tidy();
   }
 
   /** Whether the checkpoint on disk is known to be corrupt. */
   get isCorrupt(): boolean {
-    return this.openError !== undefined || this.#health.isCorrupt;
+    return this.openError !== undefined || this.#folder.health.isCorrupt;
   }
 
   /** Checks the checkpoint for corruption, either now or only if the background check is due. */
   verify(when: 'now' | 'if due'): void {
     if (this.#filesVersion === 0 || this.openError !== undefined) return;
-    if (when === 'now' || this.#health.isDue) this.#health.read();
+    if (when === 'now') this.#folder.health.checkAll();
+    else this.#folder.health.checkIfDue();
+  }
+
+  noteCorrupt(name: string): void {
+    this.#folder.health.noteCorrupt(name);
   }
 
   openSnapshot(): SnapshotSource | undefined {
     if (this.openError !== undefined) return undefined;
     const version = this.#filesVersion;
     if (version === 0) return { version, files: [], read: () => new Uint8Array(0), release() {} };
-    const bytes = this.#health.read();
-    if (bytes === undefined) return undefined;
-    return {
-      version,
-      files: [{ name: CHECKPOINT_FILE, size: bytes.length, crc: crc32(bytes) }],
-      read: (_, offset, length) => bytes.subarray(offset, offset + length),
-      release() {},
-    };
+    return this.#folder.openSnapshot(version);
   }
 
   install(files: readonly StagedFile[], version: number): void {
-    const [file] = files;
-    assert(file?.name === CHECKPOINT_FILE, 'an mnode snapshot must consist of the checkpoint file');
-    this.#fs.rename(file!.path, `${this.#dir}/${CHECKPOINT_FILE}`);
-    this.#fs.syncFolder(this.#dir);
+    this.#folder.install(files);
     this.#load(readCheckpoint(this.#fs, this.#dir));
+    this.#folder.removeOutdated();
     assert(this.#filesVersion === version, 'the checkpoint must have the snapshot version');
     this.outcomes.reject(new UndecidedError()); // A checkpoint does not show which proposals it includes, so their outcome is unknown.
   }
 
-  #load({ state, version, bytes, openError }: OpenedCheckpoint): void {
+  #load({ state, version, bytes, stored, openError }: OpenedCheckpoint): void {
     this.#abandon();
     this.openError = openError;
     this.#state = state;
     this.#batches = new BatchReader();
     this.#filesVersion = version;
-    this.#checkpointFileBytes = bytes;
-    this.#health.replaced();
+    this.#worthwhileLogBytes = worthwhileLogBytes(bytes, 0, stored);
+    this.#folder.use(stored);
     this.#logBytes = 0;
     this.#due = undefined;
   }
@@ -304,4 +306,17 @@ export class SdbMachine implements StateMachine {
     this.#due = checkpointImage(this.#state, version);
     this.#logBytes = 0;
   }
+}
+
+/**
+ * As much WAL as the last checkpoint has written, which bounds the cost of checkpoints. But at most a
+ * quarter of the checkpoint's whole size, which bounds the cost of a replay.
+ */
+function worthwhileLogBytes(
+  fileBytes: number,
+  newPageBytes: number,
+  { files }: StoredPages,
+): number {
+  const wholeBytes = files.reduce((sum, { size }) => sum + size, fileBytes);
+  return Math.min(fileBytes + newPageBytes, wholeBytes / 4);
 }

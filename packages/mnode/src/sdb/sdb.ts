@@ -136,6 +136,7 @@ export class Sdb {
         options.replication?.onRole?.();
       },
       checkpointAfterWalBytes: options.replication?.checkpointAfterWalBytes,
+      inlinePageBytes: options.replication?.inlinePageBytes,
       soon: this.#soon,
     });
     const { filesVersion, openError } = this.#machine;
@@ -409,6 +410,7 @@ export class Sdb {
     this.#guarded(() => this.#replica.tick());
     this.#ticks++;
     if (this.failure === undefined) this.#verifyFiles();
+    this.#machine.tidy();
     if (this.isPlaceholder && this.#ticks % RESIGN_TICKS === 0)
       this.#guarded(() => void this.#replica.resign());
     this.#changes.tick();

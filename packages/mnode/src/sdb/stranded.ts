@@ -34,9 +34,7 @@ export function isStranded(
 export function strandedOn(state: SdbState, dnodeId: number): Dropped[] {
   return [...state.dropped.values()].filter((entry) => {
     if (state.dbs.has(carrierName(entry))) return false;
-    const records = recordsOf(entry, entry.name).filter(
-      ({ kind }) => kind !== 'putTables' && kind !== 'setGrants',
-    );
+    const records = recordsOf(entry, entry.name).filter(({ kind }) => kind !== 'setGrants');
     return scratchDatabase(records).vgroups.some((vgroup) => isStranded(state, vgroup, dnodeId));
   });
 }

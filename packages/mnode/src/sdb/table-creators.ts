@@ -1,66 +1,99 @@
-/** A page has this many consecutive uids. It is small, because a single table keeps it alive. */
-const PAGE_UIDS = 32;
+/** No run crosses a multiple of this, so a change of one uid moves few runs. */
+const BUCKET_UIDS = 1024;
 
-interface Creator {
+/** Tables with consecutive uids and one creator. */
+interface Run {
+  from: number;
+  /** Exclusive. */
+  to: number;
   readonly user: string;
-  tables: number;
 }
+
+/** Receives `count` consecutive uids that one user has created. */
+export type VisitRun = (firstUid: number, user: string, count: number) => void;
 
 /**
  * The users who have created the existing child and normal tables of a database, by uid. Root's
- * tables have no entry. Tables that were created together take about ten bytes each.
+ * tables have no entry. Tables that were created together share one.
  */
 export class TableCreators {
-  readonly #pages = new Map<number, (Creator | undefined)[]>();
-  readonly #byUser = new Map<string, Creator>();
+  /** The runs of each bucket, ascending. */
+  readonly #buckets = new Map<number, Run[]>();
+  readonly #counts = new Map<string, number>();
+
+  get isEmpty(): boolean {
+    return this.#counts.size === 0;
+  }
 
   get(uid: number): string | undefined {
-    return this.#pages.get(pageOf(uid))?.[uid % PAGE_UIDS]?.user;
+    const run = this.#buckets.get(bucketOf(uid))?.findLast(({ from }) => from <= uid);
+    return run !== undefined && uid < run.to ? run.user : undefined;
   }
 
   /** The number of a user's tables. */
   countOf(user: string): number {
-    return this.#byUser.get(user)?.tables ?? 0;
+    return this.#counts.get(user) ?? 0;
   }
 
-  set(uid: number, user: string): void {
-    this.delete(uid);
-    let creator = this.#byUser.get(user);
-    if (creator === undefined) {
-      creator = { user, tables: 0 };
-      this.#byUser.set(user, creator);
+  set(firstUid: number, user: string, count = 1): void {
+    this.delete(firstUid, count);
+    const end = firstUid + count;
+    for (let from = firstUid; from < end; from = bucketEndOf(from)) {
+      const to = Math.min(end, bucketEndOf(from));
+      const runs = this.#buckets.get(bucketOf(from)) ?? [];
+      this.#buckets.set(bucketOf(from), runs);
+      const at = runs.findLastIndex((run) => run.from < from) + 1;
+      const previous = runs[at - 1];
+      if (previous?.user === user && previous.to === from) previous.to = to;
+      else runs.splice(at, 0, { from, to, user });
     }
-    let page = this.#pages.get(pageOf(uid));
-    if (page === undefined) {
-      page = Array.from<Creator | undefined>({ length: PAGE_UIDS });
-      this.#pages.set(pageOf(uid), page);
-    }
-    page[uid % PAGE_UIDS] = creator;
-    creator.tables++;
+    this.#count(user, count);
   }
 
-  delete(uid: number): void {
-    const page = this.#pages.get(pageOf(uid));
-    const creator = page?.[uid % PAGE_UIDS];
-    if (page === undefined || creator === undefined) return;
-    page[uid % PAGE_UIDS] = undefined;
-    creator.tables--;
-    if (creator.tables === 0) this.#byUser.delete(creator.user);
-    if (page.every((one) => one === undefined)) this.#pages.delete(pageOf(uid));
+  /** Forgets `count` consecutive uids. `visit` gets those that had a creator, in ascending order. */
+  delete(firstUid: number, count = 1, visit?: VisitRun): void {
+    const end = firstUid + count;
+    for (let from = firstUid; from < end; from = bucketEndOf(from)) {
+      const runs = this.#buckets.get(bucketOf(from));
+      if (runs === undefined) continue;
+      this.#cutOut(runs, from, end, visit);
+      if (runs.length === 0) this.#buckets.delete(bucketOf(from));
+    }
   }
 
-  /** Visits the tables in the order of their uids. */
-  forEach(visit: (uid: number, user: string) => void): void {
-    for (const number of Float64Array.from(this.#pages.keys()).sort()) {
-      const page = this.#pages.get(number)!;
-      for (let at = 0; at < PAGE_UIDS; at++) {
-        const creator = page[at];
-        if (creator !== undefined) visit(number * PAGE_UIDS + at, creator.user);
-      }
+  /** Visits the runs in the order of their uids. */
+  forEach(visit: VisitRun): void {
+    for (const bucket of Float64Array.from(this.#buckets.keys()).sort())
+      for (const { from, to, user } of this.#buckets.get(bucket)!) visit(from, user, to - from);
+  }
+
+  #cutOut(runs: Run[], from: number, to: number, visit: VisitRun | undefined): void {
+    const first = runs.findLastIndex((run) => run.to <= from) + 1;
+    const left: Run[] = [];
+    let at = first;
+    for (; at < runs.length && runs[at]!.from < to; at++) {
+      const run = runs[at]!;
+      const start = Math.max(run.from, from);
+      const count = Math.min(run.to, to) - start;
+      this.#count(run.user, -count);
+      visit?.(start, run.user, count);
+      if (run.from < from) left.push({ ...run, to: from });
+      if (run.to > to) left.push({ ...run, from: to });
     }
+    runs.splice(first, at - first, ...left);
+  }
+
+  #count(user: string, added: number): void {
+    const count = this.countOf(user) + added;
+    if (count > 0) this.#counts.set(user, count);
+    else this.#counts.delete(user);
   }
 }
 
-function pageOf(uid: number): number {
-  return Math.floor(uid / PAGE_UIDS);
+function bucketOf(uid: number): number {
+  return Math.floor(uid / BUCKET_UIDS);
+}
+
+function bucketEndOf(uid: number): number {
+  return (bucketOf(uid) + 1) * BUCKET_UIDS;
 }

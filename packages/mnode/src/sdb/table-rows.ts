@@ -3,42 +3,29 @@
  * and creation time as varints.
  */
 import { ByteReader, ByteWriter, CorruptionError } from '@tdnode/common';
-import { schemaOfTable, type DbState } from './db-state.ts';
-
-/** A table in the index, with its schema identified by uid. */
-export interface TableEntry {
-  /** UTF-8. May be a view that is valid only during a visit. */
-  readonly name: Uint8Array;
-  readonly uid: number;
-  readonly vgId: number;
-  readonly schemaUid: number;
-  readonly created: number;
-}
-
-/** The table with this name and ordinal. */
-export function entryOf(db: DbState, name: Uint8Array, ordinal: number): TableEntry {
-  const { tables } = db;
-  const [uid, vgId, created] = [tables.uid(ordinal), tables.vgId(ordinal), tables.created(ordinal)];
-  return { name, uid, vgId, schemaUid: schemaOfTable(db, ordinal).uid, created };
-}
+import type { NamedTable } from '../pages/table-list.ts';
 
 /** Encodes the tables that `fill` adds. */
-export function encodeTableRows(fill: (add: (table: TableEntry) => void) => void): Uint8Array {
+export function encodeTableRows(fill: (add: (table: NamedTable) => void) => void): Uint8Array {
   const writer = new ByteWriter(64);
-  fill((table) => writeRow(writer, table));
+  fill((table) => writeTableRow(writer, table));
   return writer.copy();
 }
 
 const rowWriter = new ByteWriter(256);
 
 /** Encodes one table into a shared buffer. The result is valid until the next call. */
-export function encodeTableRow(table: TableEntry): Uint8Array {
+export function encodeTableRow(table: NamedTable): Uint8Array {
   rowWriter.reset();
-  writeRow(rowWriter, table);
+  writeTableRow(rowWriter, table);
   return rowWriter.view();
 }
 
-function writeRow(writer: ByteWriter, { name, uid, vgId, schemaUid, created }: TableEntry): void {
+/** Appends one table. */
+export function writeTableRow(
+  writer: ByteWriter,
+  { name, uid, vgId, schemaUid, created }: NamedTable,
+): void {
   writer.varint(name.length);
   writer.bytes(name);
   writer.varint(uid);
@@ -47,8 +34,8 @@ function writeRow(writer: ByteWriter, { name, uid, vgId, schemaUid, created }: T
   writer.varint(Math.max(0, Math.floor(created)));
 }
 
-/** Calls `visit` with each table. Throws CorruptionError. */
-export function visitTableRows(rows: Uint8Array, visit: (table: TableEntry) => void): void {
+/** Calls `visit` with each table, whose name is a view of `rows`. Throws CorruptionError. */
+export function visitTableRows(rows: Uint8Array, visit: (table: NamedTable) => void): void {
   const reader = new ByteReader(rows);
   while (reader.remaining > 0) {
     const name = reader.bytes(reader.varint());

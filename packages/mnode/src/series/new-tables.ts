@@ -50,7 +50,7 @@ export class NewTables {
 
   /** The key in `#byHash` that the series has, or would get. */
   #keyOf({ wanted, supertable }: Sought): number {
-    for (let key = wanted.tagHash ^ supertable.ordinal; ; key++) {
+    for (let key = wanted.tagHash ^ supertable.uid; ; key++) {
       const child = this.#byHash.get(key);
       if (child === undefined) return key;
       const { tags } = supertable.schema;

@@ -49,7 +49,7 @@ export async function searchVgroups(
     if (!(answer instanceof TaosError)) continue;
     // The tables that a split has moved are in a vgroup that was not asked.
     if (answer.code === ErrorCode.TDB_TABLE_RECONFIGURE) throw answer;
-    for (const one of inDoubt(context, db, vgroups[i]!, series)) one.failure = answer;
+    for (const one of await inDoubt(context, db, vgroups[i]!, series)) one.failure = answer;
   }
   // An undrop may have brought back the table of a series after its vgroup had answered.
   const overtaken = series.filter(
@@ -113,28 +113,32 @@ function outageOf({ cluster }: Context, db: DbState, vgroup: VgroupState): TaosE
  * The series whose table may be in a vgroup that did not answer. An outage may be long and must not
  * stop all new series, so hashed names then stand in for the vgroup's tags.
  */
-function inDoubt(
+async function inDoubt(
   context: Context,
   db: DbState,
   vgroup: VgroupState,
   series: readonly Sought[],
-): Sought[] {
+): Promise<Sought[]> {
   const { tables } = db;
   const isOutage = outageOf(context, db, vgroup) !== undefined;
   const unsearched = new Set<number>();
-  tables.forEach((name, table) => {
-    if (tables.vgId(table) !== vgroup.vgId || unsearched.has(tables.schema(table))) return;
-    if (!isOutage || !endsWithHash(name)) unsearched.add(tables.schema(table));
+  const sought = new Set(series.map(({ supertable }) => supertable.uid));
+  const list = tables.list({
+    vgId: vgroup.vgId,
+    supertable: (uid) => sought.has(uid),
+    name: (bytes, from, to) => !isOutage || !endsWithHash(bytes, from, to),
   });
+  await list.visit(({ schemaUid }) => unsearched.add(schemaUid));
   return series.filter(({ wanted, supertable, uid }) => {
     const named = tables.findText(wanted.name);
     if (named >= 0 && tables.vgId(named) === vgroup.vgId) return true;
-    return uid === 0 && unsearched.has(supertable.ordinal);
+    return uid === 0 && unsearched.has(supertable.uid);
   });
 }
 
-function endsWithHash(name: Uint8Array): boolean {
-  for (let at = name.length - HASH_DIGITS; at < name.length; at++)
-    if (IS_HEX_DIGIT[name[at] ?? 0] !== true) return false;
+function endsWithHash(bytes: Uint8Array, from: number, to: number): boolean {
+  if (to - from < HASH_DIGITS) return false;
+  for (let at = to - HASH_DIGITS; at < to; at++)
+    if (IS_HEX_DIGIT[bytes[at]!] !== true) return false;
   return true;
 }

@@ -168,7 +168,7 @@ function tablesOf(
     const name = planned[at]!;
     if (typeof name !== 'string') return name;
     const table = tables.findText(name);
-    if (table >= 0 && tables.schema(table) === supertable.ordinal)
+    if (table >= 0 && tables.schemaUid(table) === supertable.uid)
       return { kind: 'table', uid: tables.uid(table), vgId: tables.vgId(table) };
     if (views.has(name)) return { kind: 'view' };
     if (table >= 0 || supertables.has(name)) return { kind: 'otherTable' };

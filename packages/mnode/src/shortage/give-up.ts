@@ -1,6 +1,8 @@
 /** Gives up the drops and changes that lie behind a disk's horizon. Vnodes give up their retained WAL themselves. */
 import type { VgId } from '@tdnode/common';
 import type { Dropped, Undoable } from '@tdnode/contracts';
+import { allVgroups } from '../cluster/view.ts';
+import type { DropSummary } from '../pages/dropped-objects.ts';
 import { stateOf, type Context } from '../context.ts';
 import { purgeWhere } from '../dropped/purge.ts';
 import { closedPart } from '../dropped/undrop.ts';
@@ -31,7 +33,14 @@ async function purgeOldest(context: Context, shortages: Shortages): Promise<void
   await purgeChanges(context, 'a disk is full', (all, db) =>
     all.filter((change) => isBehind(change.madeAt, holdersOf(change, db))),
   );
-  await purgeWhere(context, 'a disk is full', (entry) =>
+  const inUse = [...allVgroups(stateOf(context))];
+  const horizon = inUse.reduce(
+    (most, { vgroup }) => Math.max(most, shortages.ofVgroup(vgroup)),
+    -Infinity,
+  );
+  const accepts = ({ what, droppedAt }: DropSummary): boolean =>
+    what === 'database' || droppedAt <= horizon;
+  await purgeWhere(context, 'a disk is full', { accepts }, (entry) =>
     entry.what === 'database' ? isLost(shortages, entry) : isBehind(entry.droppedAt, entry.vgIds),
   );
   for (const id of short) await removeClosedVnodes(context, shortages, id);

@@ -46,10 +46,10 @@ export function keptItemsOf(state: SdbState, { account, spaces }: ShortDisk): Ke
 /** Returns a function that tells when a vnode in vnode_bak/ was dropped. */
 export function closedTimes(state: SdbState): (vgId: number) => number {
   const times = new Map<number, number>();
-  for (const { dropped } of [state, ...state.dbs.values()])
-    for (const { what, vgIds, droppedAt } of dropped.values())
-      if (what === 'database' || what === 'vgroup')
-        for (const vgId of vgIds) times.set(vgId, droppedAt);
+  const inDatabases = [...state.dbs.values()].flatMap(({ dropped }) => dropped.others);
+  for (const { what, vgIds, droppedAt } of [...state.dropped.values(), ...inDatabases])
+    if (what === 'database' || what === 'vgroup')
+      for (const vgId of vgIds) times.set(vgId, droppedAt);
   return (vgId) => times.get(vgId) ?? Age.spare;
 }
 

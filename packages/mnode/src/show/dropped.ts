@@ -70,17 +70,9 @@ export function showDropped(context: Context, session: Session): AdminResult {
 
 /** Leaves out the tables for which the row of their `drop tables` stands. */
 function ownDrops({ dropped, undoables }: DbState): Dropped[] {
-  return [...dropped.values()].filter(
-    ({ undoId }) => undoId === undefined || !undoables.has(undoId),
-  );
-}
-
-/** The number of dropped tables, by the id of their change. */
-function tablesByChange({ dropped }: DbState): Map<number, number> {
-  const counts = new Map<number, number>();
-  for (const { undoId } of dropped.values())
-    if (undoId !== undefined) counts.set(undoId, (counts.get(undoId) ?? 0) + 1);
-  return counts;
+  return [
+    ...dropped.values({ accepts: ({ undoId }) => undoId === undefined || !undoables.has(undoId) }),
+  ];
 }
 
 function listedDrop({ what, name, tables, droppedAt: at }: Dropped, db: string): Listed[] {
@@ -95,7 +87,6 @@ function listedChanges(db: DbState, viewer: UserState): Listed[] {
     db,
     changes.map(({ table }) => table),
   );
-  const counts = tablesByChange(db);
   // A condition or a new value may reveal the data.
   const mayRead = mayAccess(viewer, { db: db.name, right: 'read' });
   return changes.map(({ id, madeAt: at, table, schemaUid, user, sql, effect, isShared }) => {
@@ -113,7 +104,7 @@ function listedChanges(db: DbState, viewer: UserState): Listed[] {
       case 'tags':
         return { ...common, kind: 'update', tables: effect.tables.length, change };
       case 'tables':
-        return { ...common, kind: 'tables', tables: counts.get(id) ?? 0, change };
+        return { ...common, kind: 'tables', tables: db.dropped.countOfChange(id), change };
       case 'column': {
         const tables = db.schemaByUid.get(schemaUid)?.tables ?? NaN;
         return { ...common, kind: effect.isTag ? 'tag' : 'column', tables, change };

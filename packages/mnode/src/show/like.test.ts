@@ -16,6 +16,11 @@ test.each([
   ['%a%b', 'xxaxxbxx', false],
   ['_', '', false],
   ['%%', 'a', true],
+  ['ab%ba', 'aba', false],
+  ['AB%bA', 'abba', true],
+  ['a@_', 'a`1', false],
+  ['温_x', '温度x', true],
+  ['%度X', '温度x', true],
 ])('%s on %s: %s', (pattern, name, expected) => {
   expect(nameFilter(word(pattern))!(name)).toBe(expected);
 });

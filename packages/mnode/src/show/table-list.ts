@@ -6,21 +6,23 @@
 import {
   MAX_BATCH_ROWS,
   TaosError,
-  exactText,
   f64Vector,
   yieldToEventLoop,
   isStateTableName,
   type Batch,
   type F64Vector,
+  type StrVector,
   type VgId,
 } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import type { Show } from '@tdnode/sql';
 import { unavailabilityOf, findVgroup } from '../cluster/view.ts';
 import { requireShownDb, stateOf, type Context } from '../context.ts';
-import { ListedTables } from '../rights/listed-tables.ts';
+import { OWN_SCHEMA } from '../pages/table-groups.ts';
+import type { TableFilter } from '../pages/table-list.ts';
+import { ListedTables, type ListingTest } from '../rights/listed-tables.ts';
 import type { DbState } from '../sdb/db-state.ts';
-import { nameFilter } from './like.ts';
+import { tableFilter } from './like.ts';
 import { bigint, int, smallint, stringVector, text, time } from './rows.ts';
 
 const columns = [
@@ -35,8 +37,8 @@ const columns = [
 
 /** At most 4096 tables, as columns. */
 interface TablePage {
-  readonly names: Uint8Array[];
-  readonly supertables: Uint8Array[];
+  readonly names: StrVector;
+  readonly supertables: StrVector;
   readonly created: Float64Array;
   readonly widths: Float64Array;
   readonly uids: Float64Array;
@@ -55,7 +57,7 @@ export async function showTables(
   const db = requireShownDb(context, statement.db, session);
   const { what, like } = statement;
   const isListed = await ListedTables.of(context, db, session)?.test(what === 'normal tables');
-  const pages = await listTables(db, what, nameFilter(like), isListed);
+  const pages = await listTables(db, what, tableFilter(like?.text), isListed);
   await context.sender.catchUp(db.vgroups);
   const batches: Batch[] = [];
   for (const page of pages) {
@@ -72,51 +74,62 @@ interface SchemaCells {
   readonly width: number;
 }
 
-/** Pages through a snapshot of the tables, yielding to the event loop after each page. */
+/** Reads a snapshot of the tables, in time slices. */
 async function listTables(
   db: DbState,
   what: Show['what'],
-  accepts: ((name: string) => boolean) | undefined,
-  isListed: ((name: string, schema: number) => boolean) | undefined,
+  filter: TableFilter,
+  isListed: ListingTest | undefined,
 ): Promise<TablePage[]> {
-  const list = db.tables.list();
-  const schemas = db.schemas.map((schema): SchemaCells | undefined =>
-    schema === undefined ||
-    isStateTableName(schema.name) ||
-    what === (schema.isStable ? 'normal tables' : 'child tables')
-      ? undefined
-      : {
-          supertable: schema.isStable ? encoder.encode(schema.name) : noName,
-          width: schema.schema.columns.length,
-        },
-  );
+  const schemas = new Map<number, SchemaCells>();
+  for (const { uid, name: own, schema } of db.supertables.values())
+    if (what !== 'normal tables' && !isStateTableName(own))
+      schemas.set(uid, { supertable: encoder.encode(own), width: schema.columns.length });
+  const list = db.tables.list({
+    ...filter,
+    supertable: (uid) => (uid === OWN_SCHEMA ? what !== 'child tables' : schemas.has(uid)),
+  });
   const pages: TablePage[] = [];
-  for (let position = 0; position < list.length; position++) {
-    if (position > 0 && position % MAX_BATCH_ROWS === 0) await yieldToEventLoop();
-    const name = list.name(position);
-    if (name === undefined || accepts?.(exactText(name)) === false) continue;
-    const { uid, vgId, schema, created } = list.row(position);
-    const cells = schemas[schema];
-    if (cells === undefined) continue; // a kind of table that is not listed
-    if (isListed?.(exactText(name), schema) === false) continue;
-    let page = pages.at(-1);
-    if (page === undefined || page.names.length === MAX_BATCH_ROWS) pages.push((page = newPage()));
-    const { supertable, width } = cells;
-    const row = page.names.push(name) - 1;
-    page.supertables.push(supertable);
-    page.created[row] = created;
-    page.widths[row] = width;
-    page.uids[row] = uid;
-    page.vgIds[row] = vgId;
-  }
+  const names: Uint8Array[] = [];
+  const supertables: Uint8Array[] = [];
+  let numbers = newNumbers();
+  const endPage = (): void => {
+    const strings = {
+      names: stringVector(names.splice(0)),
+      supertables: stringVector(supertables.splice(0)),
+    };
+    pages.push({ ...strings, ...numbers });
+  };
+  await list.visit((table) => {
+    const cells = schemas.get(table.schemaUid) ?? normalCells(db, table.uid);
+    if (cells === undefined || isListed?.(table) === false) return;
+    const row = names.push(table.name) - 1;
+    supertables.push(cells.supertable);
+    numbers.created[row] = table.created;
+    numbers.widths[row] = cells.width;
+    numbers.uids[row] = table.uid;
+    numbers.vgIds[row] = table.vgId;
+    if (names.length < MAX_BATCH_ROWS) return;
+    endPage();
+    numbers = newNumbers();
+  });
+  if (names.length > 0) endPage();
   return pages;
 }
 
-function newPage(): TablePage {
+/** Undefined if the table has been dropped since the snapshot. */
+function normalCells(db: DbState, uid: number): SchemaCells | undefined {
+  const width = db.schemaByUid.get(uid)?.schema.columns.length;
+  return width === undefined ? undefined : { supertable: noName, width };
+}
+
+function rowsOf({ names }: TablePage): number {
+  return names.offsets.length - 1;
+}
+
+function newNumbers(): Omit<TablePage, 'names' | 'supertables'> {
   const numbers = (): Float64Array => new Float64Array(MAX_BATCH_ROWS);
   return {
-    names: [],
-    supertables: [],
     created: numbers(),
     widths: numbers(),
     uids: numbers(),
@@ -127,7 +140,7 @@ function newPage(): TablePage {
 
 /** Fetches the tids from each vgroup. They stay 0 if the vgroup is unavailable. */
 async function fillTids(context: Context, page: TablePage): Promise<void> {
-  const rows = page.names.length;
+  const rows = rowsOf(page);
   for (const vgId of new Set(page.vgIds.subarray(0, rows))) {
     const at: number[] = [];
     for (let row = 0; row < rows; row++) if (page.vgIds[row] === vgId) at.push(row);
@@ -148,15 +161,15 @@ async function fillTids(context: Context, page: TablePage): Promise<void> {
 }
 
 function batchOf(page: TablePage): Batch {
-  const rows = page.names.length;
+  const rows = rowsOf(page);
   const whole = (data: Float64Array): F64Vector => f64Vector(data.subarray(0, rows), 0);
   return {
     rows,
     columns: [
-      stringVector(page.names),
+      page.names,
       whole(page.created),
       whole(page.widths),
-      stringVector(page.supertables),
+      page.supertables,
       whole(page.uids),
       whole(page.tids),
       whole(page.vgIds),

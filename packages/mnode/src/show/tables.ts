@@ -1,5 +1,5 @@
 /** `show stables`, `show comments`, `show ttls` and `show vgroups`. */
-import { TABLE_COMMENT_MAX, exactText } from '@tdnode/common';
+import { TABLE_COMMENT_MAX, runInSlices, sortInSteps } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import type { Show } from '@tdnode/sql';
 import { tableMeta } from '../catalog/tables.ts';
@@ -87,11 +87,12 @@ async function tablesWith<Value>(
 ): Promise<[name: string, value: Value][]> {
   const isListed = await listed?.test();
   const found: [string, Value][] = [];
-  tables.forEach((bytes, ordinal) => {
-    const value = values.get(tables.uid(ordinal));
-    if (value === undefined) return;
-    const name = exactText(bytes);
-    if (isListed?.(name, tables.schema(ordinal)) !== false) found.push([name, value]);
+  const list = tables.list();
+  const uids = await runInSlices(sortInSteps(Float64Array.from(values.keys())));
+  const pages = list.pages.filter((page) => page.mayHaveAny(uids));
+  await list.inPages(pages).visit((table) => {
+    const value = values.get(table.uid);
+    if (value !== undefined && isListed?.(table) !== false) found.push([table.text, value]);
   });
   return found;
 }

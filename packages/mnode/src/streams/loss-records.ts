@@ -19,6 +19,7 @@ import {
   type Undoable,
 } from '@tdnode/contracts';
 import { stateOf, type Context } from '../context.ts';
+import { OWN_SCHEMA } from '../pages/table-groups.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { boundedLosses, inFormerPartitions } from '../sdb/source-losses.ts';
 import { levelInForce } from '../sdb/state.ts';
@@ -136,14 +137,14 @@ export function vgroupLossRecords(context: Context, db: DbState, vgId: number): 
   const readers = lossReaders(context).filter((reader) => reader.db === db);
   return readers.flatMap((reader) => {
     const losses: SchemaLoss[] = [];
-    tables.forEach((name, ordinal) => {
-      if (tables.vgId(ordinal) !== vgId || tables.schema(ordinal) !== reader.schema.ordinal) return;
-      losses.push({
-        table: Buffer.from(name).toString(),
-        uid: tables.uid(ordinal),
-        ...ALL_TIMES,
-        dropId: tables.uid(ordinal),
-      });
+    const { uid: schemaUid, isStable } = reader.schema;
+    const list = tables.list({
+      vgId,
+      supertable: (uid) => uid === (isStable ? schemaUid : OWN_SCHEMA),
+    });
+    list.visitAtOnce((table) => {
+      if (table.schemaUid === schemaUid)
+        losses.push({ table: table.text, uid: table.uid, ...ALL_TIMES, dropId: table.uid });
     });
     return lossRecords(context, reader, losses);
   });

@@ -26,7 +26,10 @@ const config: MnodeConfig = {
 };
 
 /** Small WAL and checkpoint sizes make a few records trigger rollovers and checkpoints. */
-export type Sizes = Pick<MnodeReplication, 'segmentBytes' | 'checkpointAfterWalBytes'>;
+export type Sizes = Pick<
+  MnodeReplication,
+  'segmentBytes' | 'checkpointAfterWalBytes' | 'inlinePageBytes'
+>;
 
 /** The state of one simulated host. */
 export interface Host {

@@ -1,0 +1,275 @@
+/** The checkpoint of format 2 and its files of pages, through the state machine that writes them. */
+import { crc32 } from 'node:zlib';
+import { CorruptionError, seededRandom, silentLogger } from '@tdnode/common';
+import { Level, decodeChanges, encodeChanges } from '@tdnode/contracts';
+import { FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
+import { defaultMnodeConfig } from '../config.ts';
+import { PAGE_ROWS } from '../pages/page.ts';
+import { putTablesRecords } from './bounded-records.ts';
+import { encodeCheckpoint, readCheckpoint } from './checkpoint.ts';
+import { SdbMachine } from './sdb-machine.ts';
+
+const DIR = '/mnode';
+const schema = { version: 1, columns: [], tags: [] };
+
+class Bench {
+  tasks = [];
+  version = 0;
+  nextUid = 100;
+  clock = new ManualClock();
+
+  constructor(fs = new MemoryFileSystem()) {
+    this.fs = fs;
+    fs.makeFolder(DIR);
+    fs.syncFolder('/');
+    const soon = (task) => void this.tasks.push(task);
+    const services = { fs, dir: DIR, clock: this.clock, logger: silentLogger, soon };
+    this.machine = new SdbMachine({ ...services, inlinePageBytes: 1000 });
+  }
+
+  static withTables(count, { fs, level = Level.pagedCheckpoints } = {}) {
+    const bench = new Bench(fs);
+    bench.take({ kind: 'setFeatureLevel', level });
+    bench.createDatabase('d', 2);
+    bench.create('d', count);
+    return bench;
+  }
+
+  take(...records) {
+    this.machine.applyBatch(++this.version, 100, records);
+  }
+
+  /** Its supertables `s` and `r` have the uids `vgId` and `vgId` + 1. */
+  createDatabase(db, vgId) {
+    const fields = { db, isStable: true, created: 1, nextColId: 1, nextTagId: 1, schema };
+    this.take(
+      { kind: 'putDb', name: db, created: 1, options: defaultMnodeConfig.dbDefaults },
+      { kind: 'addVgroup', db, vgId, replicas: [1] },
+      { kind: 'setChanges', db, vgId, trimmed: 0, payloads: [] },
+      { kind: 'putSchema', uid: vgId, name: 's', ...fields },
+      { kind: 'putSchema', uid: vgId + 1, name: 'r', ...fields },
+    );
+  }
+
+  create(db, count, supertable = 's') {
+    const { supertables, vgroups } = this.machine.state.dbs.get(db);
+    const fields = {
+      vgId: vgroups[0].vgId,
+      schemaUid: supertables.get(supertable).uid,
+      created: 5,
+    };
+    const tables = Array.from({ length: count }, () => {
+      const uid = this.nextUid++;
+      return { name: Buffer.from(`t${uid}`), uid, ...fields };
+    });
+    this.take(...putTablesRecords(db, tables));
+  }
+
+  /** Throws the error of the checkpoint. */
+  checkpoint() {
+    this.take({ kind: 'told' });
+    let failure;
+    this.machine.writeDue((error) => (failure = error));
+    while (this.tasks.length > 0) this.tasks.shift()();
+    if (failure !== undefined) throw failure;
+  }
+
+  get pageFiles() {
+    return this.fs.list(DIR).filter((name) => name.startsWith('pages-'));
+  }
+}
+
+const digestOf = (state) => crc32(encodeCheckpoint(state, 0));
+const digestOn = (fs) => digestOf(readCheckpoint(fs, DIR).state);
+const sizeOf = (fs, name) => fs.readFile(`${DIR}/${name}`).length;
+
+/** Leaves a dropped table, supertable and database, and tables that nobody owns. */
+function dropOfEachKind(bench) {
+  bench.create('d', 20, 'r');
+  bench.createDatabase('gone', 10);
+  bench.create('gone', 20);
+  bench.create('gone', 20, 'r');
+  const drop = (db, name, id) => ({ kind: 'softDrop', db, name, id, droppedAt: 7 });
+  bench.take(drop('d', 't100', 100), drop('d', 'r', 3), drop('gone', 'r', 11), drop('gone', '', 1));
+  const table = { name: Buffer.from('staged'), uid: 99, vgId: 2, schemaUid: 2, created: 1 };
+  bench.take({ ...putTablesRecords('d', [table])[0], kind: 'stageTables', stage: 1 });
+}
+
+test.each([
+  [Level.pagedCheckpoints - 1, 1, 0],
+  [Level.pagedCheckpoints, 2, 1],
+])('level %d writes format %d, and all that was dropped can come back', (level, format, files) => {
+  const bench = Bench.withTables(2 * PAGE_ROWS, { level });
+  dropOfEachKind(bench);
+  bench.checkpoint();
+  expect([bench.fs.readFile(`${DIR}/checkpoint`)[4], bench.pageFiles.length]).toEqual([
+    format,
+    files,
+  ]);
+  const reopened = new Bench(bench.fs);
+  expect(digestOf(reopened.machine.state)).toBe(digestOf(bench.machine.state));
+  const undrop = (db, id, name) => ({ kind: 'undrop', db, id, name });
+  reopened.take(
+    undrop('d', 100, 't100'),
+    undrop('d', 3, 'r2'),
+    undrop('', 1, 'back'),
+    undrop('back', 11, 'r'),
+  );
+  const counts = Array.from(reopened.machine.state.dbs.values(), (db) => [
+    db.tables.size,
+    db.vgroups[0].tables,
+    ...Array.from(db.supertables.values(), ({ tables }) => tables),
+  ]);
+  const all = 2 * PAGE_ROWS + 20;
+  expect(counts).toEqual([
+    [all, all, 2 * PAGE_ROWS, 20],
+    [40, 40, 20, 20],
+  ]);
+});
+
+test('a checkpoint writes only the changed pages, and removes the files that are mostly outdated', () => {
+  const bench = Bench.withTables(10 * PAGE_ROWS);
+  bench.checkpoint();
+  const [first] = bench.pageFiles;
+  bench.create('d', 100, 'r');
+  bench.take({ kind: 'dropTables', db: 'd', tables: [{ name: 't100', uid: 100, vgId: 2 }] });
+  bench.checkpoint();
+  const second = bench.pageFiles.find((name) => name !== first);
+  expect(bench.pageFiles).toHaveLength(2);
+  expect(sizeOf(bench.fs, second) / sizeOf(bench.fs, first)).toBeLessThan(0.11);
+  expect(digestOn(bench.fs)).toBe(digestOf(bench.machine.state));
+
+  bench.take({ kind: 'dropStable', db: 'd', uid: 2 });
+  for (let calls = 0; calls < 3; calls++) bench.machine.tidy();
+  bench.checkpoint();
+  expect(bench.pageFiles.map((name) => sizeOf(bench.fs, name) < 10_000)).toEqual([true]);
+  expect(readCheckpoint(bench.fs, DIR).state.dbs.get('d').tables.size).toBe(100);
+});
+
+/** A bench with one checkpoint, whose next one keeps a file, gives one up and writes one. */
+function beforeSecondCheckpoint(fs) {
+  const bench = Bench.withTables(PAGE_ROWS, { fs });
+  bench.checkpoint();
+  bench.create('d', 100);
+  bench.checkpoint();
+  const old = digestOf(bench.machine.state);
+  bench.create('d', 100);
+  return { bench, old };
+}
+
+test('a power failure at any step leaves the old checkpoint or the new one', () => {
+  const outcomes = new Set();
+  for (let steps = 0, hasCrashed = true; hasCrashed; steps++) {
+    const disk = new MemoryFileSystem();
+    const fs = new FaultyFileSystem(disk);
+    const { bench, old } = beforeSecondCheckpoint(fs);
+    fs.stopAfter(steps);
+    try {
+      bench.checkpoint();
+    } catch (error) {
+      expect(fs.crashed, String(error)).toBe(true);
+    }
+    hasCrashed = fs.crashed;
+    for (let seed = 0; seed < 4; seed++) {
+      const after = new Bench(
+        disk.crash({ data: 'random', names: 'random', random: seededRandom(seed) }),
+      );
+      const digest = digestOf(after.machine.state);
+      expect([old, digestOf(bench.machine.state)]).toContain(digest);
+      expect(after.pageFiles).toHaveLength(2);
+      outcomes.add(digest === old);
+    }
+  }
+  expect(outcomes.size).toBe(2);
+});
+
+test('after a failed step, the checkpoint on disk stays readable through the next attempt', () => {
+  const operations = ['write', 'sync', 'rename', 'syncFolder', 'unlink'];
+  for (const fault of operations.flatMap((operation) =>
+    [0, 1].map((after) => ({ operation, after })),
+  )) {
+    const disk = new MemoryFileSystem();
+    const fs = new FaultyFileSystem(disk);
+    const { bench, old } = beforeSecondCheckpoint(fs);
+    fs.fail({
+      ...fault,
+      code: 'EIO',
+      times: Infinity,
+      after: fault.operation === 'unlink' ? 0 : fault.after,
+    });
+    expect(() => bench.checkpoint(), fault.operation).toThrow('EIO');
+    const allowed = [old, digestOf(bench.machine.state)];
+    fs.heal();
+    fs.onOperation = () => expect(allowed).toContain(digestOn(disk));
+    bench.checkpoint();
+    expect([bench.pageFiles.length, disk.openPaths]).toEqual([2, []]);
+  }
+});
+
+test.each([
+  ['changed', (fs, path) => fs.damage(path, (bytes) => bytes.with(900, bytes[900] ^ 1))],
+  ['cut', (fs, path) => fs.damage(path, (bytes) => bytes.subarray(0, 900))],
+  ['missing', (fs, path) => fs.unlink(path)],
+])('a %s file of pages is found in the background, and written again', (_, damage) => {
+  const bench = Bench.withTables(PAGE_ROWS);
+  bench.checkpoint();
+  const path = `${DIR}/${bench.pageFiles[0]}`;
+  damage(bench.fs, path);
+  expect(() => readCheckpoint(bench.fs, DIR)).toThrow(CorruptionError);
+  expect(() => readCheckpoint(bench.fs, DIR)).toThrow(path);
+  for (let checks = 0; checks < 2; checks++) {
+    bench.clock.advance(60_000);
+    bench.machine.verify('if due');
+  }
+  expect(bench.machine.isCorrupt).toBe(true);
+  bench.checkpoint();
+  expect([bench.machine.isCorrupt, digestOn(bench.fs)]).toEqual([
+    false,
+    digestOf(bench.machine.state),
+  ]);
+});
+
+test('a snapshot keeps its files while later checkpoints are written, and another mnode installs it', () => {
+  const bench = Bench.withTables(100);
+  bench.checkpoint();
+  const digest = digestOf(bench.machine.state);
+  const snapshot = bench.machine.openSnapshot();
+  bench.create('d', 100);
+  bench.checkpoint();
+  const other = Bench.withTables(50);
+  other.checkpoint();
+  other.fs.makeFolder('/staging');
+  const staged = snapshot.files.map(({ name, size, crc }, at) => {
+    const bytes = snapshot.read(at, 0, size);
+    expect(crc32(bytes)).toBe(crc);
+    other.fs.open(`/staging/${name}`, 'create').write(bytes, 0);
+    return { name, path: `/staging/${name}` };
+  });
+  other.machine.install(staged, snapshot.version);
+  expect([digestOf(other.machine.state), other.pageFiles.length]).toEqual([digest, 1]);
+  snapshot.release();
+  bench.checkpoint();
+  expect(bench.pageFiles).toHaveLength(1);
+});
+
+test.each([0, 1, 100])('%d stageUndrop records do not change what an undrop does', (steps) => {
+  const bench = Bench.withTables(19_999);
+  bench.take({ kind: 'softDrop', db: 'd', name: 's', id: 2, droppedAt: 7 });
+  const { tables, vgroups } = bench.machine.state.dbs.get('d');
+  const { payloads } = vgroups[0].changes;
+  const queued = payloads.length;
+  bench.take({ kind: 'stageUndrop', db: 'd', id: 2, name: 'failed' });
+  for (let step = 0; step < steps; step++)
+    bench.take({ kind: 'stageUndrop', db: 'd', id: 2, name: 'n' });
+  expect([tables.size, tables.findText('n_t100')]).toEqual([0, -1]);
+  bench.take({ kind: 'undrop', db: 'd', id: 2, name: 'n' });
+  expect([tables.size, tables.uid(tables.findText('n_t100'))]).toEqual([19_999, 100]);
+  expect(['t100', 'failed_t100'].map((name) => tables.findText(name))).toEqual([-1, -1]);
+  // Earlier releases number the changes like this.
+  expect(payloads.slice(queued).map((one) => decodeChanges(one).length)).toEqual([
+    10_000, 10_000, 1,
+  ]);
+  expect(payloads.at(-1)).toEqual(encodeChanges([{ kind: 'reveal', uid: 2, name: 'n' }]));
+  expect(bench.machine.state.stages.size).toBe(0);
+});

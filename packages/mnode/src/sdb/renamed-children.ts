@@ -1,0 +1,117 @@
+/**
+ * A supertable that is undropped under another name gives all its children new names. They are added
+ * to a stage under those names, and the undrop exchanges them for the dropped ones. `stageUndrop`
+ * records spread that work over many steps. The result is the same without them.
+ */
+import { isStateTableName, runSteps, type Steps } from '@tdnode/common';
+import { encodeChanges, type Change, type Dropped } from '@tdnode/contracts';
+import type { TableIndex } from '../pages/table-index.ts';
+import { decodeBatch } from './batch.ts';
+import { TABLES_PER_RECORD } from './bounded-records.ts';
+import { schemaChange } from './change-queue.ts';
+import type { DbState } from './db-state.ts';
+import { discardStage, type Stage, type Stages } from './staged-tables.ts';
+
+/** The changes in one payload. Payloads are numbered, so the mnodes of all releases must divide them alike. */
+const CHANGES_PER_PAYLOAD = 10_000;
+
+/**
+ * Returns a child table's name when its supertable is restored as `newSupertable`. Under a new name
+ * the children get a prefix, so that their old names stay free for the children of a supertable
+ * that has replaced the dropped one.
+ */
+export function childName(child: string, supertable: string, newSupertable: string): string {
+  return isStateTableName(child) ? child : childPrefix(supertable, newSupertable) + child;
+}
+
+/** What `childName` puts before the names of a supertable's children. */
+export function childPrefix(supertable: string, newSupertable: string): string {
+  return newSupertable === supertable || isStateTableName(supertable) ? '' : `${newSupertable}_`;
+}
+
+/** The children of one dropped supertable, as far as they have been staged under their new names. */
+export class RenamedChildren implements Stage {
+  readonly tables: TableIndex;
+  /** The new name of the supertable. */
+  readonly name: string;
+  /** By vgroup: the schema, the new names of its children there, and the change that shows them again. */
+  readonly payloads = new Map<number, Uint8Array[]>();
+  readonly steps: Steps<void>;
+  isComplete = false;
+
+  constructor(tables: TableIndex, entry: Dropped, name: string) {
+    this.tables = tables;
+    this.name = name;
+    this.steps = this.#stage(entry);
+  }
+
+  /** Each step takes the same tables on every mnode, however its pages are filled. */
+  *#stage(entry: Dropped): Steps<void> {
+    const prefix = childPrefix(entry.name, this.name);
+    const schema = decodeBatch(entry.records).find((record) => record.kind === 'putSchema')!;
+    const first = schemaChange({ ...schema, name: this.name });
+    const unsent = new Map<number, Change[]>();
+    let count = 0;
+    for (const child of this.tables.childrenOf(entry.id, 'dropped').slices()) {
+      while (child.next()) {
+        const { uid, vgId } = child;
+        const name = prefix + child.text;
+        this.tables.add(Buffer.from(name), child, this);
+        const changes = unsent.get(vgId) ?? [first];
+        unsent.set(vgId, changes);
+        changes.push({ kind: 'reveal', uid, name });
+        if (changes.length === CHANGES_PER_PAYLOAD) {
+          this.#addPayload(vgId, changes.splice(0));
+          // The vgroups fill evenly, so their payloads would all be due in one step.
+          yield;
+        }
+        if (++count % TABLES_PER_RECORD === 0) yield;
+      }
+    }
+    for (const [vgId, changes] of unsent) {
+      this.#addPayload(vgId, [...changes, { kind: 'reveal', uid: entry.id, name: this.name }]);
+      if (count >= TABLES_PER_RECORD) yield;
+    }
+    this.isComplete = true;
+  }
+
+  #addPayload(vgId: number, changes: readonly Change[]): void {
+    const payloads = this.payloads.get(vgId) ?? [];
+    this.payloads.set(vgId, payloads);
+    payloads.push(encodeChanges(changes));
+  }
+}
+
+/** Whether `undrop` would have nothing left to stage. */
+export function areChildrenStaged(stages: Stages, entry: Dropped, name: string): boolean {
+  const stage = stages.get(-entry.id);
+  return stage instanceof RenamedChildren && stage.name === name && stage.isComplete;
+}
+
+/** Applies `stageUndrop`: stages up to `TABLES_PER_RECORD` more children. */
+export function stageUndrop(stages: Stages, db: DbState, entry: Dropped, name: string): void {
+  stageFor(stages, db, entry, name).steps.next();
+}
+
+/** Stages the remaining children, and takes the stage out of `stages`. */
+export function takeRenamedChildren(
+  stages: Stages,
+  db: DbState,
+  entry: Dropped,
+  name: string,
+): RenamedChildren {
+  const stage = stageFor(stages, db, entry, name);
+  runSteps(stage.steps);
+  stages.delete(-entry.id);
+  return stage;
+}
+
+function stageFor(stages: Stages, db: DbState, entry: Dropped, name: string): RenamedChildren {
+  const earlier = stages.get(-entry.id);
+  if (earlier instanceof RenamedChildren && earlier.name === name) return earlier;
+  // An undrop under yet another name may have failed.
+  discardStage(stages, -entry.id);
+  const stage = new RenamedChildren(db.tables, entry, name);
+  stages.set(-entry.id, stage);
+  return stage;
+}
