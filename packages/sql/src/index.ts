@@ -27,7 +27,7 @@ export * as build from './build.ts';
 export { MAX_CACHED_LENGTH, TreeShapes } from './parse-cache/shapes.ts';
 export { ParseCache } from './parse-cache/parse-cache.ts';
 export { accessesOf, accessesOfStream, rightToInsert } from './access/accesses-of.ts';
-export { columnNamesOf, soleCondition } from './access/columns-of.ts';
+export { columnNamesOf, leadingRowsOf, readsOneTable, soleCondition } from './access/columns-of.ts';
 export {
   SYSTEM_DATABASES,
   selectsIn,

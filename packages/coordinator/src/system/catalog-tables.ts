@@ -12,7 +12,6 @@ import {
   type TagValue,
 } from '@tdnode/common';
 import { Level, STORED_SQL_BYTES, type TableMeta } from '@tdnode/contracts';
-import { printName } from '@tdnode/sql';
 import { diskUsageTable } from './disk-usage.ts';
 import {
   DB_NAME_BYTES,
@@ -28,19 +27,13 @@ import {
   type Scan,
   type SystemTable,
 } from './system-table.ts';
+import { COMMENTS, tablePages, withTableOption } from './table-pages.ts';
 
 const tableName = text('table_name', TABLE_NAME_BYTES);
 const supertableName = text('stable_name', TABLE_NAME_BYTES);
 const dbName = text('db_name', DB_NAME_BYTES);
 const comment = text('table_comment', TABLE_COMMENT_MAX);
 const createTime = time('create_time', 'created_time');
-
-const COMMENTS: TableOption = {
-  column: 'table_comment',
-  list: 'comments',
-  from: 'comment',
-  level: Level.tableComments,
-};
 
 /** The maximum number of concurrent requests for tag values. */
 const CONCURRENT_TAG_READS = 128;
@@ -85,7 +78,7 @@ export const catalogTables: Readonly<Record<string, SystemTable>> = {
       comment,
     ],
     pages: (scan) =>
-      extended(withTableOption(shownTables(scan), scan, COMMENTS), (row) => ({
+      extended(tablePages(scan), (row) => ({
         type: row['stable_name'] === '' ? KINDS.normal : KINDS.child,
       })),
   },
@@ -147,45 +140,6 @@ export const catalogTables: Readonly<Record<string, SystemTable>> = {
 
 const KINDS = { stable: 'SUPER_TABLE', child: 'CHILD_TABLE', normal: 'NORMAL_TABLE' } as const;
 
-/** With `stable_name = ''`, the mnode leaves out the child tables, of which there may be millions. */
-function shownTables(scan: Scan): AsyncIterable<Row[]> {
-  const { narrowing } = scan;
-  const canFilter = scan.featureLevel() >= Level.showNormalTables;
-  const verb = canFilter && narrowing.allowsOnly('stable_name', '') ? 'show normal' : 'show';
-  return shownPerDatabase(scan, `tables${narrowing.tablesLike}`, verb);
-}
-
-/** An option of tables: its column, the `show` that lists it, its column there, and its feature level. */
-export interface TableOption {
-  readonly column: string;
-  readonly list: string;
-  readonly from: string;
-  readonly level: number;
-}
-
-/** Adds an option to the pages of `shownPerDatabase`. An older mnode lacks it, and cannot list it. */
-export async function* withTableOption(
-  pages: AsyncIterable<Row[]>,
-  scan: Scan,
-  { column, list, from, level }: TableOption,
-): AsyncGenerator<Row[]> {
-  if (!scan.needs(column) || scan.featureLevel() < level) return yield* pages;
-  const values = new Map<unknown, Row[string]>();
-  let loaded: Row['db_name'];
-  for await (const rows of pages) {
-    const db = rows[0]?.['db_name'] ?? loaded;
-    if (db !== loaded) {
-      loaded = db;
-      values.clear();
-      for await (const page of shown(scan, `show ${printName(String(db))}.${list}`))
-        for (const row of page) values.set(row['table_name'], row[from]);
-    }
-    yield rows.map((row) =>
-      Object.assign(row, { [column]: values.get(row['table_name'] ?? row['name']) }),
-    );
-  }
-}
-
 async function* columnPages(scan: Scan): AsyncGenerator<Iterable<Row>> {
   for (const what of ['stables', 'tables'] as const)
     for await (const tables of wantedTables(scan, what))
@@ -228,6 +182,12 @@ async function tagRows(table: TableMeta, { vnodes, needs }: Scan): Promise<Row[]
   }));
 }
 
+/** The rows of `show stables` or `show tables` whose names the query's condition may allow. */
+export function namedPages(scan: Scan, what: 'stables' | 'tables'): AsyncIterable<Row[]> {
+  if (what === 'tables') return tablePages(scan);
+  return shownPerDatabase(scan, what + scan.narrowing.tablesLike);
+}
+
 /**
  * The metadata of the tables that `show` lists and the query's condition allows, without those that
  * have been dropped since the `show`, and those on which the user lacks the right.
@@ -239,7 +199,7 @@ export async function* wantedTables(
 ): AsyncGenerator<TableMeta[]> {
   const { user, narrowing } = scan;
   const mnode = scan.mnodeWith(right);
-  for await (const rows of shownPerDatabase(scan, what + narrowing.tablesLike)) {
+  for await (const rows of namedPages(scan, what)) {
     const names = rows
       .filter((row) => what === 'stables' || narrowing.allows('stable_name', row['stable_name']))
       .map((row) => String(row['table_name'] ?? row['name']))

@@ -16,14 +16,15 @@ const NAME_COLUMNS: ReadonlySet<string> = new Set([
 export class Narrowing {
   readonly #values = new Map<string, ReadonlySet<string>>();
   #tablePattern: string | undefined;
+  /** The column of each part of the condition that `allows` decides exactly; undefined for any other part. */
+  readonly #decided: (string | undefined)[] = [];
 
   /** Without a condition, everything is allowed. */
   constructor(condition: Expression | undefined) {
     for (const part of conjunctsOf(condition)) {
-      if (part.kind === 'in') this.#restrict(part.operand, part.items);
+      this.#decided.push(this.#restrictBy(part));
       if (part.kind !== 'binary') continue;
       const { op, left, right } = part;
-      if (op === '=') this.#restrict(left, [right]);
       if (
         op === 'like' &&
         part.escape === undefined &&
@@ -37,6 +38,23 @@ export class Narrowing {
   /** Whether a row with this value in `column` could satisfy the condition. */
   allows(column: string, value: unknown): boolean {
     return this.#values.get(column)?.has(String(value)) ?? true;
+  }
+
+  /** Whether each row that `allows` accepts in all these columns satisfies the whole condition. */
+  isExactFor(columns: readonly string[]): boolean {
+    return this.#decided.every((column) => column !== undefined && columns.includes(column));
+  }
+
+  /** The values that `column` may have. Undefined if it may have any. */
+  valuesOf(column: string): string[] | undefined {
+    const values = this.#values.get(column);
+    return values && [...values];
+  }
+
+  /** A pattern of `show … like` that matches at least the wanted tables, if the condition gives one. */
+  get tablePattern(): string | undefined {
+    const pattern = this.#widePattern;
+    return pattern === '' ? undefined : pattern;
   }
 
   /** Whether the condition requires this value in `column`. */
@@ -87,11 +105,20 @@ export class Narrowing {
     return copy;
   }
 
-  #restrict(operand: Expression, items: readonly Expression[]): void {
+  /** Returns the column, if `allows` can decide this part of the condition. */
+  #restrictBy(part: Expression): string | undefined {
+    if (part.kind === 'in') return this.#restrict(part.operand, part.items);
+    if (part.kind === 'binary' && part.op === '=') return this.#restrict(part.left, [part.right]);
+    return undefined;
+  }
+
+  #restrict(operand: Expression, items: readonly Expression[]): string | undefined {
     const column = nameOf(operand);
     const values = items.flatMap((item) => (item.kind === 'string' ? [item.value] : []));
-    if (NAME_COLUMNS.has(column) && values.length === items.length)
-      this.#values.set(column, new Set(values));
+    if (!NAME_COLUMNS.has(column) || values.length < items.length) return undefined;
+    this.#values.set(column, new Set(values.filter((value) => this.allows(column, value))));
+    // `allows` takes NULL for this text, but the condition does not.
+    return values.includes('null') ? undefined : column;
   }
 }
 

@@ -3,9 +3,9 @@
  * TDnode's table of its name. A column is NULL if TDnode has nothing that corresponds to it.
  */
 import { SqlType, typeWidth } from '@tdnode/common';
-import { Level, STORED_SQL_BYTES, STREAM_ERROR_CHARACTERS } from '@tdnode/contracts';
+import { STORED_SQL_BYTES, STREAM_ERROR_CHARACTERS } from '@tdnode/contracts';
 import { parsePrintedTableName } from '@tdnode/sql';
-import { catalogTables, withTableOption } from './catalog-tables.ts';
+import { catalogTables } from './catalog-tables.ts';
 import { clusterTables, performanceTables } from './cluster-tables.ts';
 import type { Cell, Row, Scan, SystemColumn, SystemTable } from './system-table.ts';
 import { bigint, int, text, time } from './system-table.ts';
@@ -108,7 +108,6 @@ const tables = recorded(
   ],
   (row) => ({ stable_name: row['stable_name'] === '' ? null : row['stable_name'] }),
 );
-const TTLS = { list: 'ttls', from: 'ttl', column: 'ttl', level: Level.tableExpiry };
 
 /** `dest table` is written as in SQL. */
 function targetOf(table: Cell | undefined): Row {
@@ -140,7 +139,7 @@ export const recordedTables: Readonly<Record<string, SystemTable>> = {
     bigint('uid'),
     { ...bool('isvirtual'), fallback: 0 },
   ]),
-  ins_tables: { ...tables, pages: (scan) => withTableOption(tables.pages(scan), scan, TTLS) },
+  ins_tables: tables,
   ins_columns: recorded(catalogTables['ins_columns'], [
     ...names('table_name db_name table_type col_name col_type col_length'),
     ...names('col_precision col_scale col_nullable').map((name) => int(name)),

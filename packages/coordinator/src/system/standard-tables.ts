@@ -1,7 +1,7 @@
 /** The tables of `information_schema` that standard SQL defines, and that BI programs read. */
 import { hasLength, SqlType, typeName } from '@tdnode/common';
 import type { PlanColumn } from '@tdnode/query';
-import { wantedTables } from './catalog-tables.ts';
+import { namedPages, wantedTables } from './catalog-tables.ts';
 import {
   DB_NAME_BYTES,
   TABLE_NAME_BYTES,
@@ -9,7 +9,6 @@ import {
   extended,
   int,
   shown,
-  shownPerDatabase,
   text,
   type ListedView,
   type Row,
@@ -45,8 +44,8 @@ export const standardTables: Readonly<Record<string, SystemTable>> = {
 };
 
 async function* tablePages(scan: Scan): AsyncGenerator<Iterable<Row>> {
-  for (const what of ['stables', 'tables'])
-    yield* extended(shownPerDatabase(scan, what + scan.narrowing.tablesLike), (row) => ({
+  for (const what of ['stables', 'tables'] as const)
+    yield* extended(namedPages(scan, what), (row) => ({
       table_name: row['table_name'] ?? row['name'],
       table_type: 'BASE TABLE',
     }));

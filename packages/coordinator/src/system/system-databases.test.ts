@@ -67,3 +67,55 @@ test('rows beyond the memory budget cause an error instead of truncation', async
   });
   expect((await read("$ where table_name = 't7'", 1 << 20)).rows).toBe(1);
 });
+
+/** The requests that a query of `ins_tables` sends to an mnode that lists tables in pages. */
+async function requestsOf(sql: string) {
+  const requests = [];
+  const listTables = async (request) => {
+    requests.push(request);
+    const length = Math.min(request.limit, TABLES - request.afterUid);
+    const tables = Array.from({ length }, (_, i) => ({ name: `t${i}`, supertable: 's' }));
+    const last = request.afterUid + length;
+    return { tables, next: last < TABLES ? last : undefined };
+  };
+  const mnode = {
+    execute: async () => listOf('name', ['d']),
+    user: async () => ({ name: 'root', privilege: 'super' }),
+    directory: { listTables },
+  };
+  await readListing(
+    { db: 'information_schema', name: 'ins_tables' },
+    parseStatement(sql.replace('$', 'information_schema.ins_tables'), { dialect: 3 }),
+    { user: 'root' },
+    { mnode, featureLevel: () => Level.tablePages, memoryBudgetBytes: 64 << 20 },
+    new Account(),
+  );
+  return requests;
+}
+
+const ALL_PAGES = 8;
+
+test.each([
+  ['select * from $ limit 10', 1],
+  ["select table_name from $ where db_name = 'd' and stable_name in ('s', 'r') limit 128", 1],
+  ['select * from $ limit 10 offset 200', 2],
+  ['select * from $', ALL_PAGES],
+  ['select * from $ order by table_name limit 10', ALL_PAGES],
+  ['select count(*) from $ limit 10', ALL_PAGES],
+  ['select distinct stable_name from $ limit 10', ALL_PAGES],
+  ['select stable_name from $ group by stable_name limit 10', ALL_PAGES],
+  ['select * from $ where uid > 19000 limit 10', ALL_PAGES],
+  ["select * from $ where table_name like 't_' limit 10", ALL_PAGES],
+  ["select * from $ where stable_name = 's' and stable_name = 'r' limit 10", ALL_PAGES],
+])('%s reads %d pages', async (sql, pages) => {
+  expect(await requestsOf(sql)).toHaveLength(pages);
+});
+
+test('conditions on names reach the mnode', async () => {
+  const [byName] = await requestsOf(
+    "select * from $ where table_name in ('a', 'b') and stable_name = 's'",
+  );
+  expect(byName).toMatchObject({ db: 'd', names: ['a', 'b'], supertables: ['s'] });
+  const [byPattern] = await requestsOf("select * from $ where table_name like 'a%'");
+  expect(byPattern).toMatchObject({ names: undefined, like: 'a%', supertables: undefined });
+});

@@ -2,10 +2,16 @@
  * `information_schema`, `performance_schema` and `pg_catalog`. A query's rows are built from
  * what `show` returns to its user. A real database of the same name hides the system database.
  */
-import { traitsOf, type Account } from '@tdnode/common';
+import { SqlType, traitsOf, type Account } from '@tdnode/common';
 import type { MnodeService, Session } from '@tdnode/contracts';
 import { QueryMemory, type Listing } from '@tdnode/query';
-import { columnNamesOf, soleCondition, type SelectStatement } from '@tdnode/sql';
+import {
+  columnNamesOf,
+  leadingRowsOf,
+  readsOneTable,
+  soleCondition,
+  type SelectStatement,
+} from '@tdnode/sql';
 import { forWholeDatabases, mnodeFor } from '../access/user-tables.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
 import { addedPerformanceTables, addedTables } from './added-tables.ts';
@@ -15,7 +21,7 @@ import { Narrowing } from './narrowing.ts';
 import { pgCatalog } from './postgres/pg-catalog.ts';
 import { recordedPerformanceTables, recordedTables } from './recorded-tables.ts';
 import { standardTables } from './standard-tables.ts';
-import type { Cell, Scan, SystemTable } from './system-table.ts';
+import type { Cell, Scan, SystemColumn, SystemTable } from './system-table.ts';
 
 type Tables = Pick<ReadonlyMap<string, SystemTable>, 'get'>;
 
@@ -40,6 +46,7 @@ const RECORDED: ReadonlyMap<string, Tables> = new Map([
 /** The heap overhead of a row and of each cell, excluding string contents. */
 const ROW_BYTES = 32;
 const CELL_BYTES = 12;
+const REPEATED_ROW_BYTES = 16;
 
 /** The dependencies for reading system tables. */
 export interface ListingEnvironment extends Pick<Scan, 'vnodes' | 'views' | 'featureLevel'> {
@@ -85,13 +92,20 @@ export async function readListing(
       : mnodeFor(environment.mnode, user.name, right);
   const services = { mnode: mnodeWith('any'), mnodeWith, vnodes, views, featureLevel };
   const scan = { ...services, user, session, statement, narrowing, needs };
+  const isExact = narrowing.isExactFor(columns.map((column) => column.name));
+  const enoughRows = (isExact ? leadingRowsOf(statement) : undefined) ?? Infinity;
+  const unused = unusedColumns(columns, statement);
   for await (const page of table.pages(scan)) {
     let bytes = 0;
     for (const row of page) {
       const cells = columns.map(({ from, fallback = null }) => row[from] ?? fallback);
       if (!columns.every((column, i) => narrowing.allows(column.name, cells[i]))) continue;
-      bytes += bytesOf(cells);
-      rows.push(cells);
+      for (const at of unused) cells[at] = null;
+      // So `count(*)` keeps one array for all tables that were created together.
+      const previous = rows.at(-1);
+      const isRepeated = previous?.every((cell, at) => cell === cells[at]) === true;
+      bytes += isRepeated ? REPEATED_ROW_BYTES : bytesOf(cells);
+      rows.push(isRepeated ? previous : cells);
     }
     const refusal = memory.add(bytes);
     if (refusal !== undefined)
@@ -99,9 +113,20 @@ export async function readListing(
         refusal,
         `${db}.${name} has at least ${rows.length} rows; compare db_name, stable_name or table_name with strings, directly on that table, to read fewer`,
       );
+    if (rows.length >= enoughRows) break;
     if (account.isDue()) await account.pause();
   }
   return { columns: listed, rows };
+}
+
+/** The positions of the columns whose values cannot affect the result. */
+function unusedColumns(columns: readonly SystemColumn[], statement: SelectStatement): number[] {
+  const named = new Set(Array.from(columnNamesOf(statement), (name) => name.toLowerCase()));
+  // A join may use columns that the statement does not name, and so may a window its timestamps.
+  if (!readsOneTable(statement) || named.has('*')) return [];
+  return columns.flatMap(({ name, type }, at) =>
+    named.has(name.toLowerCase()) || type === SqlType.TIMESTAMP ? [] : at,
+  );
 }
 
 function bytesOf(cells: readonly Cell[]): number {

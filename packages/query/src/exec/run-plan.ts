@@ -95,7 +95,7 @@ function operatorRows(
     case 'partInput':
       return node.sent === undefined ? inTicks(host.source!(host)) : listed(node.sent);
     case 'values':
-      return listed(valueBatches(node));
+      return withPauses(valueBatches(node), host);
     case 'limit':
       return stepped(
         rowStepOf(node, host.memory),
@@ -151,6 +151,16 @@ async function* ticksOfRows(rows: Rows, { columns }: PhysicalNode): AsyncGenerat
 
 async function* listed(batches: Iterable<Batch>): AsyncGenerator<Batch> {
   yield* batches;
+}
+
+/** A system table may have millions of rows, and no input for which its plan would wait. */
+async function* withPauses(batches: Iterable<Batch>, host: RunningHost): AsyncGenerator<Batch> {
+  let isFirst = true;
+  for (const batch of batches) {
+    if (!isFirst) await host.pause(SHORT_STATEMENT_ITERATIONS);
+    isFirst = false;
+    yield batch;
+  }
 }
 
 async function* chained(inputs: readonly Rows[]): AsyncGenerator<Batch> {

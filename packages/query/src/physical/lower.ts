@@ -3,6 +3,7 @@
  * values that its parent needs, so unused columns are never read, and expressions are computed as
  * close to the data as possible.
  */
+import { MAX_BATCH_ROWS } from '@tdnode/common';
 import { isRepresentable } from '@tdnode/codec';
 import { BUILD_LEVEL, fragmentShape } from '@tdnode/contracts';
 import { differenceIn } from '../logical/differences.ts';
@@ -124,6 +125,9 @@ function lowerScan(scan: ScanNode, wanted: readonly Expr[], lowering: Lowering):
 function lowerValues({ fields, rows }: ValuesNode, wanted: readonly Expr[]): PhysicalNode {
   const layout = new Layout(fields);
   const places = wanted.map((expr) => (expr.kind === 'constant' ? expr : layout.add(expr)));
+  // Copying the rows of a large system table would be a long pause.
+  if (rows.length > MAX_BATCH_ROWS && places.every((at) => typeof at === 'number'))
+    return { kind: 'values', rows, cells: places, columns: columnsOf(wanted) };
   return {
     kind: 'values',
     rows: rows.map((row) =>
@@ -272,7 +276,7 @@ function lowerSet(node: SetNode, wanted: readonly Expr[], lowering: Lowering): P
     // A `values` list of narrow rows is one batch, not one for each row.
     const isNarrow =
       columns.reduce((sum, { bytes }) => sum + bytes, 0) <= MAX_NARROW_ROW_BYTES.value;
-    if (operator === 'union' && isNarrow && inputs.every((input) => input.kind === 'values'))
+    if (operator === 'union' && isNarrow && inputs.every(hasOwnRows))
       return { kind: 'values', rows: inputs.flatMap(({ rows }) => rows), columns };
     return { kind: 'set', operator, all, inputs, columns };
   };
@@ -295,4 +299,8 @@ export function lowerSetInput(
     node,
     wanted.map((field) => columns[layout.add(field)]!),
   );
+}
+
+function hasOwnRows(node: PhysicalNode): node is Extract<PhysicalNode, { kind: 'values' }> {
+  return node.kind === 'values' && node.cells === undefined;
 }

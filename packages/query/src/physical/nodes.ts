@@ -108,6 +108,8 @@ export type OrderedMerge = Extract<Merge, { kind: 'ordered' }>;
 export interface Values extends Operator {
   readonly kind: 'values';
   readonly rows: readonly (readonly (TagValue | string)[])[];
+  /** The position of each column's value in a row. By default, a row has just the columns, in their order. */
+  readonly cells?: readonly number[];
 }
 
 /** A leaf of a part: the rows that were sent with it, or else those of its source. */

@@ -30,7 +30,32 @@ export function columnNamesOf(root: SelectStatement): ReadonlySet<string> {
  * result. Undefined for joins, subqueries and set operations.
  */
 export function soleCondition(select: SelectStatement): Expression | undefined {
-  const { from, where } = select.branches[0]!;
+  return readsOneTable(select) ? select.branches[0]!.where : undefined;
+}
+
+/**
+ * If the result of a select consists of the first rows of its one table that satisfy its condition,
+ * returns how many of those it needs. Undefined if it may need them all.
+ */
+export function leadingRowsOf(select: SelectStatement): number | undefined {
+  if (!readsOneTable(select) || select.tail !== undefined) return undefined;
+  const branch = select.branches[0]!;
+  const { limit, items, groupBy, partitionBy, orderBy } = branch;
+  const { window, having, slimit, distinctOn, tagsOnly, range, qualify, pivot } = branch;
+  const isPlain =
+    !branch.distinct &&
+    items.every(({ expression }) => expression.kind === 'column' || expression.kind === 'star') &&
+    [groupBy, partitionBy, orderBy].every(({ length }) => length === 0) &&
+    [window, having, slimit, distinctOn, tagsOnly, range, qualify, pivot].every(
+      (clause) => clause === undefined,
+    );
+  return isPlain && limit !== undefined && limit.limit >= 0
+    ? limit.offset + limit.limit
+    : undefined;
+}
+
+/** Whether a select reads one table once: it has no join, subquery or set operation. */
+export function readsOneTable(select: SelectStatement): boolean {
   const isAlone = select.branches.length === 1 && selectsIn(select).size === 1;
-  return isAlone && from.length === 1 ? where : undefined;
+  return isAlone && select.branches[0]!.from.length === 1;
 }

@@ -50,7 +50,7 @@ export function mergeSynchronously(
   const workBefore = workDone();
   let nextPart = 0;
   const rowsOf = (node: PhysicalNode, isProcessed: boolean): readonly Batch[] => {
-    if (node.kind === 'values') return valueBatches(node);
+    if (node.kind === 'values') return [...valueBatches(node)];
     if (node.kind === 'fill')
       return [...fillRows(node, rowsOf(node.input, true), memory, checkRowCount)];
     if (node.kind === 'pivot') return pivotRows(node, rowsOf(node.input, true));
