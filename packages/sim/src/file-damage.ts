@@ -15,6 +15,7 @@ export const SNAPSHOT_KINDS: readonly RegExp[] = [
   /\/manifest$/u,
   /\/meta\/.*\.log$/u,
   /\/checkpoint$/u,
+  /\/pages-\d[^/]*$/u,
 ];
 
 const KINDS: readonly RegExp[] = [...SNAPSHOT_KINDS, /\/config\.json$/u, /\/replica$/u];

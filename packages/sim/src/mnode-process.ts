@@ -10,6 +10,7 @@ import {
   type ReplicaId,
 } from '@tdnode/sync';
 import type { Operation } from './history.ts';
+import { tableRecordsFor } from './mnode-tables.ts';
 import {
   SEGMENT_BYTES,
   TICK_MS,
@@ -20,6 +21,8 @@ import {
 } from './process.ts';
 
 const FOLDER = '/mnode';
+/** So small that most checkpoints write a file of pages. */
+const INLINE_PAGE_BYTES = 100;
 
 /** Creates the folder of a new member. */
 export function bootstrapMnode(fs: FileSystem, first: InitialState): void {
@@ -29,7 +32,7 @@ export function bootstrapMnode(fs: FileSystem, first: InitialState): void {
 
 /**
  * A process that runs the mnode's real metadata store, with its log and checkpoints. Clients create
- * and drop users, one change each. Checkpoints are taken as on a real mnode.
+ * and drop users, one change each, and with each user a table. Checkpoints are taken as on a real mnode.
  */
 export class MnodeProcess implements SimProcess {
   readonly #sdb: Sdb;
@@ -56,6 +59,7 @@ export class MnodeProcess implements SimProcess {
         hasArbitrator,
         soon: (work) => void this.#due.push(work),
         segmentBytes: SEGMENT_BYTES,
+        inlinePageBytes: INLINE_PAGE_BYTES,
       },
     });
   }
@@ -102,7 +106,10 @@ export class MnodeProcess implements SimProcess {
       const { replica } = this;
       const before = replica.lastVersion;
       operation.state = 'refused';
-      const proposed = this.#sdb.propose(recordsFor(operation));
+      const proposed = this.#sdb.propose([
+        ...recordsFor(operation),
+        ...tableRecordsFor(this.#sdb.state, operation),
+      ]);
       if (replica.lastVersion > before) operation.state = 'unknown';
       operation.version = replica.lastVersion;
       operation.place = operation.size;

@@ -21,6 +21,7 @@ import {
 import { Client } from 'pg';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { CHECKOUT, buildRelease, hasCommit, removeReleases } from './build-release.ts';
+import { upgradeWithKills } from './checkpoint-kills.ts';
 import { RELEASES } from './release-list.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import { WORK_SETTINGS, doEachKindOfWork } from './each-kind-of-work.ts';
@@ -238,6 +239,16 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
     // The old release took the backup, and both have archived its WAL.
     await sql(first, "restore database power as restored until 'latest'");
     expect(await sql(first, 'select count(*) from restored.meters')).toEqual([[rows]]);
+  },
+);
+
+test(
+  'kills during the first paged checkpoints lose no table of the last release, dropped or not',
+  { timeout: 900_000 },
+  async (context) => {
+    const { commit } = RELEASES[0]!;
+    skipUnless(context, hasCommit(commit), `needs git, and commit ${commit} in the history`);
+    await upgradeWithKills(await buildRelease(commit));
   },
 );
 
