@@ -9,6 +9,7 @@ import {
 } from '@tdnode/contracts';
 import { defaultMnodeConfig } from '../src/config.ts';
 import { applyRecord } from '../src/sdb/apply.ts';
+import { CARRIER } from '../src/sdb/carrier-records.ts';
 import { NO_MARKS } from '../src/sdb/db-state.ts';
 import { emptyState } from '../src/sdb/state.ts';
 import { encodeTableRows } from '../src/sdb/table-rows.ts';
@@ -17,9 +18,6 @@ export const db = 'd';
 export const created = 1_600_000_000_000;
 export const fill = { room: 1000, current: 0 };
 /** The first uid of each sort of object. The supertable `s0` has all child tables. */
-/** A database whose first supertable is dropped. */
-export const SUPERTABLE_DROPPED = 'emptied';
-
 export const Uid = {
   supertable: 1,
   child: 10_000,
@@ -30,6 +28,8 @@ export const Uid = {
 };
 /** The ids of the dropped databases. The second has an open carrier. */
 export const [DROPPED_DB, CARRIED_DB] = [7, 8];
+/** The name of its carrier, whose first supertable is dropped. */
+export const SUPERTABLE_DROPPED = CARRIER + CARRIED_DB;
 
 export const each = (n, make) => Array.from({ length: n }, (_, i) => make(i));
 /** The tables are spread over a tenth as many vgroups. */
@@ -207,7 +207,6 @@ function clusterRecords(n) {
     ...tableRecords(n, 'carried', 2000),
     { kind: 'softDrop', db: 'carried', id: CARRIED_DB, name: '', droppedAt: created },
     { kind: 'openCarrier', id: CARRIED_DB },
-    ...tableRecords(n, SUPERTABLE_DROPPED, 3000),
     {
       kind: 'softDrop',
       db: SUPERTABLE_DROPPED,

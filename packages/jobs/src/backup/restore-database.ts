@@ -240,6 +240,8 @@ export class DatabaseRestore implements RestorePart {
     this.#job.message = `adding the tables of ${db}`;
     for await (const piece of selection.tables.pieces()) {
       this.#job.signal.throwIfAborted();
+      // A stage belongs to the database that has this name now.
+      this.#check();
       const copies = piece
         .map((old) => this.#copyOf(old))
         .filter(({ uid }) => !this.#missing.has(uid));

@@ -17,7 +17,7 @@ import {
 } from '../sdb/carrier-records.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { tooLarge } from '../sdb/refusals.ts';
-import { scratchDatabase } from '../sdb/scratch.ts';
+import { addDroppedRollups, scratchDatabase } from '../sdb/scratch.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { withReopened } from './reopen.ts';
 
@@ -29,6 +29,7 @@ export async function openCarrier(context: Context, entry: Dropped): Promise<voi
   const opening = { kind: 'openCarrier', id: entry.id } as const;
   const records = loggedForm(context, entry, opening);
   const db = scratchDatabase(openingRecords(stateOf(context), entry));
+  addDroppedRollups(db, stateOf(context), entry);
   await withReopened(context, { db, vgroups: db.vgroups }, () => commit(context, records));
   context.cluster.wake();
 }
@@ -71,7 +72,7 @@ function loggedForm(context: Context, entry: Dropped, record: CarrierRecord): Sd
   const level = levelInForce(state);
   if (level >= Level.carrierRecords) return [record];
   // The sdb would refuse it too, but only after the work, which is repeated every second.
-  const { pages } = state.droppedDirectories.get(entry.id)!.tables.freeze();
+  const { pages } = state.droppedContents.get(entry.id)!.tables.freeze();
   const leastBytes = pages.reduce(
     (sum, { rows, usedBytes }) => sum + usedBytes + rows * LEAST_ROW_BYTES,
     entry.records.length,

@@ -1,6 +1,7 @@
 /** What may happen while an undrop waits for its vnodes to reopen. */
 import { ErrorCode } from '@tdnode/common';
-import { expect, test } from 'vitest';
+import { versionWithLevel } from '@tdnode/contracts';
+import { expect, test, vi } from 'vitest';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
 
 const GRACE_SECONDS = 5;
@@ -55,4 +56,23 @@ test('the end of dropGrace waits for the undrop', async () => {
   await finish(false);
   await harness.run(3);
   expect(await dropped()).toEqual([]);
+});
+
+test('the vnodes of an undropped database reopen with the keep of its dropped rollup', async () => {
+  const harness = await ClusterHarness.open(1, { dropGraceMs: 3_600_000 });
+  harness.first.version = versionWithLevel('2.1.2.0');
+  await harness.run(2);
+  await harness.sql('create database d keep 30');
+  await harness.sql('create stable s (ts timestamp, v int) tags (g int)', 'd');
+  await harness.sql('create table t using s tags (1)', 'd');
+  await harness.sql('create tsma hourly on s function(max(v)) interval(1h) keep 900', 'd');
+  await harness.run(2);
+  await harness.sql('drop tsma hourly', 'd');
+  await harness.sql('drop database d');
+  const { cluster } = harness;
+  const imagesOf = cluster.imagesOf.bind(cluster);
+  const attach = vi.fn(async () => false);
+  cluster.imagesOf = (id) => ({ ...imagesOf(id), attach });
+  await harness.responseTo('undrop database d');
+  expect(JSON.stringify(attach.mock.calls)).toContain('"days":900,"outlivesDb":true');
 });

@@ -13,7 +13,7 @@ import { undropRemovalRecords } from '../pipes/removals.ts';
 import { undropRollupRecords } from '../rollups/undrop-rollup.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { closedVgroups, droppedIn, recordsOf, type Undropped } from '../sdb/dropped.ts';
-import { scratchDatabase } from '../sdb/scratch.ts';
+import { addDroppedRollups, scratchDatabase } from '../sdb/scratch.ts';
 import { closeCarrier } from './carriers.ts';
 import { movedViewRecord } from '../views/moved-view.ts';
 import { undropLossRecords } from '../streams/loss-records.ts';
@@ -100,6 +100,7 @@ async function bringBack(context: Context, find: FindDropped, returning: Returni
   const { cluster, sender } = context;
   const { db, entry, name, children } = returning;
   const closed = closedPart(db, entry, name);
+  if (db === undefined) addDroppedRollups(closed, stateOf(context), entry);
   const adopt = async (): Promise<void> => {
     const current = find();
     const stillClosed = closedPart(current.db, entry, name).vgroups.length;

@@ -27,13 +27,13 @@ import {
   vgroupOf,
   countTables,
   type DbState,
-  type SchemaState,
   type VgroupState,
 } from './db-state.ts';
 import { MNODE_VGID } from './replication.ts';
 import { discardStage, publishTables, stageTables } from './staged-tables.ts';
+import { newSchema } from './table-details.ts';
 import { forgetOptions } from './table-options.ts';
-import { forgetSchema, unlistSupertable } from './unlist.ts';
+import { discardChildren, forgetSchema, unlistSupertable } from './unlist.ts';
 import type { SdbState } from './state.ts';
 import { applySourceRecord } from './stream-sources.ts';
 import {
@@ -130,7 +130,10 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   putSchema: inDb((db, record, state) => putSchema(state, db, record)),
   dropStable: inDb((db, { uid }) => {
     const supertable = db.schemaByUid.get(uid);
-    if (supertable !== undefined) unlistSupertable(db, supertable, 'nobody');
+    if (supertable === undefined) return;
+    const { tables } = supertable;
+    unlistSupertable(db, supertable);
+    discardChildren(db, uid, tables);
   }),
   putNormal: inDb(putNormal),
   putChildren: inDb((db, { runs, created, fill }, state) => {
@@ -395,18 +398,8 @@ function putSchema(state: SdbState, db: DbState, record: RecordOf<'putSchema'>):
     existing.nextTagId = record.nextTagId;
     return;
   }
-  const { uid, name, isStable: isSupertable, created, schema, nextColId, nextTagId } = record;
-  const entry: SchemaState = {
-    uid,
-    name,
-    isStable: isSupertable,
-    created,
-    schema,
-    nextColId,
-    nextTagId,
-    tables: 0,
-    keep: undefined,
-  };
+  const { uid, name, isStable: isSupertable } = record;
+  const entry = newSchema(record);
   db.schemaByUid.set(uid, entry);
   if (isSupertable) db.supertables.set(name, entry);
   if (uid >= state.nextUid) state.nextUid = uid + 1;

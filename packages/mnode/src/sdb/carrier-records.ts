@@ -8,7 +8,7 @@ import type { Dropped, RecordOf, SdbRecord } from '@tdnode/contracts';
 import { encodeBatch } from './batch.ts';
 import type { DbState } from './db-state.ts';
 import { databaseDefinitions, databaseRecords, fillRecord } from './definitions.ts';
-import { adoptDirectory, directoryRecords, emptyDirectory, freezeDirectory } from './directory.ts';
+import { adoptContents, contentRecords, contentsOf, emptyContents } from './directory.ts';
 import { recordsOf, vgIdsWithRows, type Apply } from './dropped.ts';
 import { recordsFrom, type RecordSource } from './frozen-records.ts';
 import type { SdbState } from './state.ts';
@@ -44,20 +44,20 @@ export function carrierName({ id }: Dropped): string {
   return CARRIER + id;
 }
 
-/** Applies the record. The directory moves between the dropped database and its carrier. */
+/** Applies the record. The contents move between the dropped database and its carrier. */
 export function applyCarrierRecord(state: SdbState, record: CarrierRecord, apply: Apply): void {
   const entry = entryOf(state, record);
-  const directories = state.droppedDirectories;
+  const kept = state.droppedContents;
   if (record.kind === 'openCarrier') {
     for (const one of openingRecords(state, entry)) apply(state, one);
-    adoptDirectory(carrierOf(state, entry), directories.get(entry.id)!);
-    directories.set(entry.id, emptyDirectory());
+    adoptContents(carrierOf(state, entry), kept.get(entry.id)!);
+    kept.set(entry.id, emptyContents());
     return;
   }
   const carrier = carrierOf(state, entry);
-  const contents = [...databaseDefinitions(carrier), fillRecord(carrier.name, carrier)];
-  for (const one of closingRecords(entry, carrier, contents)) apply(state, one);
-  directories.set(entry.id, { tables: carrier.tables, dropped: carrier.dropped });
+  const definitions = [...databaseDefinitions(carrier), fillRecord(carrier.name, carrier)];
+  for (const one of closingRecords(entry, carrier, definitions)) apply(state, one);
+  kept.set(entry.id, contentsOf(carrier));
 }
 
 /** Returns the ordinary records that have the effect of `record`, for dnodes that do not know it. */
@@ -67,9 +67,8 @@ export function expandCarrierRecord(state: SdbState, record: CarrierRecord): Sdb
     const carrier = carrierOf(state, entry);
     return closingRecords(entry, carrier, databaseRecords(carrier));
   }
-  const directory = freezeDirectory(state.droppedDirectories.get(entry.id)!);
-  const contents = directoryRecords(carrierName(entry), directory);
-  return recordsFrom([...openingRecords(state, entry), contents]);
+  const contents = contentRecords(carrierName(entry), state.droppedContents.get(entry.id)!);
+  return recordsFrom([...openingRecords(state, entry), ...contents]);
 }
 
 function entryOf({ dropped }: SdbState, { kind, id }: CarrierRecord): Dropped {
@@ -84,7 +83,7 @@ function carrierOf({ dbs }: SdbState, entry: Dropped): DbState {
   return carrier;
 }
 
-/** Returns the records that create a carrier, without its directory. */
+/** Returns the records that create a carrier, without its contents. */
 export function openingRecords({ dnodes }: SdbState, entry: Dropped): SdbRecord[] {
   const staying = [...dnodes.values()].filter(({ isDropping }) => !isDropping).length;
   return recordsOf(entry, carrierName(entry))

@@ -8,6 +8,7 @@ import { databaseDefinitions, userRecords } from './definitions.ts';
 import type { RecordSource } from './frozen-records.ts';
 import { MNODE_VGID } from './replication.ts';
 import { emptyState, type SdbState } from './state.ts';
+import { detailRecords } from './table-details.ts';
 import { tagValueRecords } from './tag-values.ts';
 
 /** The checkpoint's file name in the mnode's folder. */
@@ -112,7 +113,7 @@ export function definitionsOf(
   return [
     ...records,
     ...droppedDatabases,
-    ...dbs.flatMap(databaseDefinitions),
+    ...dbs.flatMap((db) => [...databaseDefinitions(db), detailRecords(db.name, db)]),
     ...vgroups.flatMap(({ vgId, tagValues }) => tagValueRecords(vgId, tagValues)),
     ...alertStateRecords(state.alerts),
   ];

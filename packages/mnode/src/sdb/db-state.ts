@@ -113,7 +113,20 @@ export interface Directory {
   dropped: DroppedObjects;
 }
 
-export interface DbState extends Directory {
+/** What a database has for single tables beside its pages; see table-details.ts. */
+export interface TableDetails {
+  /** The supertables, and the schema of each normal table. */
+  schemaByUid: Map<number, SchemaState>;
+  /** By the uid of the table or supertable. This and `ttls` include the children of dropped supertables. */
+  comments: Map<number, string>;
+  /** By the uid of the table. */
+  ttls: Map<number, Ttl>;
+}
+
+/** All that grows with a database's tables. A dropped database keeps it as it is. */
+export interface Contents extends Directory, TableDetails {}
+
+export interface DbState extends Contents {
   name: string;
   readonly created: number;
   /** The id of the database that it was restored from under the same name. */
@@ -132,12 +145,7 @@ export interface DbState extends Directory {
   /** Index of the vgroup that takes the next table. */
   current: number;
   readonly supertables: Map<string, SchemaState>;
-  readonly schemaByUid: Map<number, SchemaState>;
   readonly creators: TableCreators;
-  /** By the uid of the table or supertable. */
-  readonly comments: Map<number, string>;
-  /** By the uid of the table. */
-  readonly ttls: Map<number, Ttl>;
   /** With `expire_tables 1`, the time at which that or `keep` was last set. */
   expirySetAt: number | undefined;
   /** By the uid of the table that they write. */

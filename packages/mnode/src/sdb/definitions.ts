@@ -1,15 +1,9 @@
 /** Parts of the state as the records that would create them, for checkpoints, dropped objects and backups. */
 import type { FillMark, RecordOf, SdbRecord, StreamState, UserState } from '@tdnode/contracts';
 import { feedRecords } from './apply-feed.ts';
-import {
-  NO_MARKS,
-  type DbState,
-  type SchemaState,
-  type Ttl,
-  type VgroupState,
-} from './db-state.ts';
-import { directoryRecords, freezeDirectory } from './directory.ts';
-import type { LateRecords, RecordSource } from './frozen-records.ts';
+import { NO_MARKS, type DbState, type SchemaState, type VgroupState } from './db-state.ts';
+import { contentRecords } from './directory.ts';
+import type { RecordSource } from './frozen-records.ts';
 import { resultOwnerRecords } from './result-owners.ts';
 
 /** Returns the records that recreate a user with grants, tokens and dialect. */
@@ -24,8 +18,8 @@ export function userRecords(user: UserState): SdbRecord[] {
   return records;
 }
 
-/** Returns the records that recreate a database as it is now, except for its directory and `fillRecord`. */
-export function databaseDefinitions(db: DbState): RecordSource[] {
+/** Returns the records that recreate a database, except for its `Contents` and `fillRecord`. */
+export function databaseDefinitions(db: DbState): SdbRecord[] {
   const { name, created, options, inheritedId: id, automaticReplica: replica } = db;
   return [
     { kind: 'putDb', name, created, options },
@@ -33,12 +27,7 @@ export function databaseDefinitions(db: DbState): RecordSource[] {
     ...(replica === 1 ? [] : [{ kind: 'setAutomaticReplica', db: name, replica } as const]),
     ...(db.isMarkedSpread ? [{ kind: 'markSpread', db: name } as const] : []),
     ...db.vgroups.flatMap((vgroup) => vgroupRecords(name, vgroup)),
-    lateSchemaRecords(
-      name,
-      Array.from(db.schemaByUid.values(), (entry) => ({ ...entry })),
-    ),
-    lateCommentRecords(name, [...db.comments.keys()], [...db.comments.values()]),
-    lateTtlRecords(name, [...db.ttls.keys()], [...db.ttls.values()]),
+    ...[...db.supertables.values()].flatMap((entry) => schemaRecords(name, entry)),
     ...creatorRecords(name, (add) => db.creators.forEach(add)),
     ...expiryRecords(name, db),
     ...[...db.streams.values()].flatMap((stream) => streamRecords(name, stream)),
@@ -58,27 +47,9 @@ export function databaseDefinitions(db: DbState): RecordSource[] {
   ];
 }
 
-/** Each normal table has a schema, and may have a comment and a ttl, so these three lists can be long. */
-function* lateSchemaRecords(db: string, copies: readonly SchemaState[]): LateRecords {
-  for (const entry of copies) yield* schemaRecords(db, entry);
-}
-
-function* lateCommentRecords(db: string, uids: number[], comments: string[]): LateRecords {
-  for (const [at, uid] of uids.entries())
-    yield { kind: 'setComment', db, uid, comment: comments[at]! };
-}
-
-function* lateTtlRecords(db: string, uids: number[], ttls: Ttl[]): LateRecords {
-  for (const [at, uid] of uids.entries()) yield { kind: 'setTtl', db, uid, ...ttls[at]! };
-}
-
 /** Returns the records that recreate a whole database as it is now. */
 export function databaseRecords(db: DbState): RecordSource[] {
-  return [
-    ...databaseDefinitions(db),
-    directoryRecords(db.name, freezeDirectory(db)),
-    fillRecord(db.name, db),
-  ];
+  return [...databaseDefinitions(db), ...contentRecords(db.name, db), fillRecord(db.name, db)];
 }
 
 /** Returns the record that sets where a database's next table goes. */

@@ -11,8 +11,8 @@ import type { TableList } from '../pages/table-list.ts';
 import { decodeBatch, encodeBatch } from './batch.ts';
 import { TABLES_PER_RECORD } from './bounded-records.ts';
 import {
-  countTables,
   vgroupOf,
+  type Contents,
   type DbState,
   type Directory,
   type SchemaState,
@@ -24,6 +24,7 @@ import {
   pausing,
   type LateRecords,
 } from './frozen-records.ts';
+import { addDetail, detailRecords } from './table-details.ts';
 import { visitTableRows, writeTableRow } from './table-rows.ts';
 
 /** A directory as it was at one moment. */
@@ -32,8 +33,22 @@ export interface FrozenDirectory {
   readonly dropped: FrozenDropped;
 }
 
-export function emptyDirectory(): Directory {
-  return { tables: new TableIndex(), dropped: new DroppedObjects() };
+export function emptyContents(): Contents {
+  const details = { schemaByUid: new Map(), comments: new Map(), ttls: new Map() };
+  return { tables: new TableIndex(), dropped: new DroppedObjects(), ...details };
+}
+
+/** Returns the contents of a database that is about to leave the catalog. */
+export function contentsOf({ tables, dropped, schemaByUid, comments, ttls }: DbState): Contents {
+  return { tables, dropped, schemaByUid, comments, ttls };
+}
+
+/** Gives contents to a database that has just been created from `databaseDefinitions`. */
+export function adoptContents(db: DbState, contents: Contents): void {
+  for (const supertable of db.supertables.values())
+    contents.schemaByUid.set(supertable.uid, supertable);
+  Object.assign(db, contents);
+  adoptDirectory(db, contents);
 }
 
 export function freezeDirectory({ tables, dropped }: Directory): FrozenDirectory {
@@ -56,11 +71,13 @@ export function countListed(db: DbState, list: TableList): void {
     return schema;
   };
   const normals = list.where({ supertable: (uid) => uid === OWN_SCHEMA });
-  normals.visitAtOnce(({ uid, vgId }) => countTables(schemaOf(uid), vgroupOf(db, vgId), 1));
+  normals.visitAtOnce(({ uid }) => (schemaOf(uid).tables = 1));
   const children = list.where({ supertable: (uid) => uid !== OWN_SCHEMA });
   for (const [uid, count] of children.countBySupertable()) schemaOf(uid).tables += count;
   // The tables of rollups take none of a vgroup's capacity.
-  const placed = children.where({ supertable: (uid) => !isStateTableName(schemaOf(uid).name) });
+  const placed = list.where({
+    supertable: (uid) => uid === OWN_SCHEMA || !isStateTableName(schemaOf(uid).name),
+  });
   for (const [vgId, count] of placed.countByVgroup()) vgroupOf(db, vgId).tables += count;
 }
 
@@ -73,7 +90,7 @@ export function noteDroppedRollup(db: DbState, { id: uid, name, records: batch }
   if (definition !== undefined) db.droppedRollups.set(uid, { uid, name, keep, definition });
 }
 
-/** Adds a dropped object as `directoryRecords` has it. A supertable's children move into the index. */
+/** Adds a dropped object as `droppedRecords` has it. A supertable's children move into the index. */
 export function addDroppedRecord({ tables, dropped }: Directory, entry: Dropped): void {
   if (entry.what !== 'stable') return dropped.add({ ...entry, records: entry.records.slice() });
   const rest: SdbRecord[] = [];
@@ -84,27 +101,31 @@ export function addDroppedRecord({ tables, dropped }: Directory, entry: Dropped)
   return dropped.add({ ...entry, records: encodeBatch(rest) });
 }
 
-/** Divides the records of a whole database into its directory, and the batch of all others. */
-export function withoutDirectory(batch: Uint8Array): {
-  readonly directory: Directory;
+/** Divides the records of a whole database into its contents, and the batch of all others. */
+export function splitOffContents(batch: Uint8Array): {
+  readonly contents: Contents;
   readonly records: Uint8Array;
 } {
-  const directory = emptyDirectory();
+  const contents = emptyContents();
   const rest: SdbRecord[] = [];
   for (const record of decodeBatch(batch)) {
-    if (record.kind === 'putTables') addRows(directory.tables, record, 'catalog');
-    else if (record.kind === 'putDropped') addDroppedRecord(directory, record.dropped);
-    else rest.push(record);
+    if (record.kind === 'putTables') addRows(contents.tables, record, 'catalog');
+    else if (record.kind === 'putDropped') addDroppedRecord(contents, record.dropped);
+    else if (!addDetail(contents, record)) rest.push(record);
   }
-  return { directory, records: encodeBatch(rest) };
+  return { contents, records: encodeBatch(rest) };
 }
 
 function addRows(tables: TableIndex, { rows }: RecordOf<'putTables'>, owner: Owner): void {
   visitTableRows(rows, (table) => tables.add(table.name, table, owner));
 }
 
-/** The records that recreate a directory in a database that has its vgroups and schemas. */
-export function* directoryRecords(db: string, directory: FrozenDirectory): LateRecords {
+/** Returns the records that recreate contents as they are now, in a database that has its definitions. */
+export function contentRecords(db: string, contents: Contents): LateRecords[] {
+  return [detailRecords(db, contents), directoryRecords(db, freezeDirectory(contents))];
+}
+
+function* directoryRecords(db: string, directory: FrozenDirectory): LateRecords {
   yield* droppedRecords(db, directory);
   yield* tableRecords(db, listOf(directory.tables));
 }
@@ -117,14 +138,18 @@ export function* droppedRecords(db: string, { tables, dropped }: FrozenDirectory
       continue;
     }
     const children = listOf(tables, 'dropped').where({ supertable: (uid) => uid === entry.id });
-    yield* droppedRecordWith(db, entry, tableRecords('', children));
+    yield* droppedRecordWith(db, entry, [tableRecords('', children)]);
   }
 }
 
 /** The record of a dropped supertable or database that has `contents` among its own records. */
-export function* droppedRecordWith(db: string, entry: Dropped, contents: LateRecords): LateRecords {
+export function* droppedRecordWith(
+  db: string,
+  entry: Dropped,
+  contents: readonly LateRecords[],
+): LateRecords {
   const pieces = yield* pausing(
-    new FrozenRecords([...decodeBatch(entry.records), contents]).encode(),
+    new FrozenRecords([...decodeBatch(entry.records), ...contents]).encode(),
   );
   const records = yield* pausing(joinedInSteps(pieces));
   yield { kind: 'putDropped', db, dropped: { ...entry, records } };

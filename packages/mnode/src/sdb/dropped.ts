@@ -1,7 +1,7 @@
 /**
  * Drops that can be undone. A dropped object leaves the catalog and is kept as the records that would
  * create it again. The children of a supertable stay in the index, with another owner, and a database
- * keeps its directory. Vnodes hide dropped tables.
+ * keeps its `Contents`. Vnodes hide dropped tables.
  *
  * Below feature level 36, a vgroup whose last table is dropped is closed: it becomes a dropped object
  * under its negated vgId, and its vnodes wait in the folder vnode_bak. See docs/internals/formats/mnode.md.
@@ -36,11 +36,11 @@ import {
 } from './definitions.ts';
 import {
   addDroppedRecord,
-  adoptDirectory,
+  adoptContents,
+  contentsOf,
   noteDroppedRollup,
-  withoutDirectory,
+  splitOffContents,
 } from './directory.ts';
-import { recordsFrom } from './frozen-records.ts';
 import { childName, childPrefix, takeRenamedChildren } from './renamed-children.ts';
 import { userTableCount } from './rollups.ts';
 import { discardStage } from './staged-tables.ts';
@@ -48,7 +48,7 @@ import { findAlert, findTopic, findTransfer, type SdbState } from './state.ts';
 import { followRenamed } from './table-grants.ts';
 import { forgetOptions } from './table-options.ts';
 import { encodeTableRow, encodeTableRows, visitTableRows } from './table-rows.ts';
-import { unlistSupertable } from './unlist.ts';
+import { discardChildren, unlistSupertable } from './unlist.ts';
 
 /** The type of `applyRecord`, which is passed in as an argument. */
 export type Apply = (state: SdbState, record: SdbRecord) => void;
@@ -89,9 +89,9 @@ export function putDropped(state: SdbState, db: DbState | undefined, entry: Drop
     noteDroppedRollup(db, db.dropped.get(entry.id)!);
     return;
   }
-  const { directory, records } = withoutDirectory(entry.records);
+  const { contents, records } = splitOffContents(entry.records);
   state.dropped.set(entry.id, { ...entry, records });
-  state.droppedDirectories.set(entry.id, directory);
+  state.droppedContents.set(entry.id, contents);
 }
 
 /** Returns the entries of those of `vgIds` that are closed. */
@@ -124,15 +124,11 @@ function dropDatabase(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply
     const own = user.grants?.filter((grant) => grant.db === name) ?? [];
     return own.length === 0 ? [] : [{ kind: 'setGrants', user: user.name, grants: own }];
   });
-  const records = encodeBatch([
-    ...recordsFrom(databaseDefinitions(db)),
-    fillRecord(name, db),
-    ...grants,
-  ]);
+  const records = encodeBatch([...databaseDefinitions(db), fillRecord(name, db), ...grants]);
   const vgIds = vgIdsWithRows(db);
   const what = { id, what: 'database', name, droppedAt, stableUid: 0 } as const;
   state.dropped.set(id, { ...what, tables: userTableCount(db), vgIds, records });
-  state.droppedDirectories.set(id, { tables: db.tables, dropped: db.dropped });
+  state.droppedContents.set(id, contentsOf(db));
   apply(state, { kind: 'dropDb', name, vgIds });
 }
 
@@ -140,7 +136,7 @@ function dropSupertable(db: DbState, supertable: SchemaState, drop: SoftDrop): v
   const { id, name, droppedAt } = drop;
   const { tables } = supertable;
   const definition = definitionOf(db, supertable);
-  const { vgIds, options } = unlistSupertable(db, supertable, 'dropped');
+  const { vgIds, options } = unlistSupertable(db, supertable);
   const records = encodeBatch([...definition, ...options]);
   const entry: Dropped = {
     id,
@@ -347,8 +343,8 @@ function undropDatabase(state: SdbState, entry: Dropped, name: string, apply: Ap
     const own = record.grants!.map((grant) => ({ ...grant, db: name }));
     apply(state, { ...record, grants: [...others, ...own] });
   }
-  adoptDirectory(state.dbs.get(name)!, state.droppedDirectories.get(entry.id)!);
-  state.droppedDirectories.delete(entry.id);
+  adoptContents(state.dbs.get(name)!, state.droppedContents.get(entry.id)!);
+  state.droppedContents.delete(entry.id);
   followRenamed(state, entry.name, () => ({ db: name }));
 }
 
@@ -376,16 +372,17 @@ function forceResync(vgroup: VgroupState): void {
 export function purge(state: SdbState, db: DbState | undefined, ids: readonly number[]): void {
   if (db === undefined) {
     for (const id of ids) state.dropped.delete(id);
-    for (const id of ids) state.droppedDirectories.delete(id);
+    for (const id of ids) state.droppedContents.delete(id);
     return;
   }
   const entries = ids.flatMap((id) => db.dropped.get(id) ?? []);
   for (const id of ids) db.dropped.delete(id);
   const supertables = new Set(entries.filter(({ what }) => what === 'stable').map(({ id }) => id));
-  for (const uid of supertables) {
+  for (const { id: uid, what, tables } of entries) {
+    if (what !== 'stable') continue;
     db.droppedRollups.delete(uid);
     discardStage(state.stages, -uid);
-    db.tables.handOver('dropped', 'nobody', uid);
+    discardChildren(db, uid, tables);
     append(db.vgroups, [{ kind: 'dropStable', uid }]);
   }
   const tables = entries

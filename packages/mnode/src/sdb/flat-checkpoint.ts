@@ -5,12 +5,7 @@ import type { TableList } from '../pages/table-list.ts';
 import { beginWithTables } from './apply.ts';
 import { definitionsOf, encodeNextIds } from './checkpoint-format.ts';
 import { countTables } from './db-state.ts';
-import {
-  directoryRecords,
-  droppedRecordWith,
-  droppedRecords,
-  freezeDirectory,
-} from './directory.ts';
+import { contentRecords, droppedRecordWith, droppedRecords, freezeDirectory } from './directory.ts';
 import { FrozenRecords } from './frozen-records.ts';
 import type { SdbState } from './state.ts';
 
@@ -18,8 +13,8 @@ import type { SdbState } from './state.ts';
 export function flatBodyOf(state: SdbState): Steps<Uint8Array[]> {
   const nextIds = encodeNextIds(state);
   const droppedDatabases = Array.from(state.dropped.values(), (entry) => {
-    const directory = freezeDirectory(state.droppedDirectories.get(entry.id)!);
-    return droppedRecordWith('', entry, directoryRecords(entry.name, directory));
+    const contents = state.droppedContents.get(entry.id)!;
+    return droppedRecordWith('', entry, contentRecords(entry.name, contents));
   });
   const dbs = Array.from(state.dbs.values(), (db) => {
     const head = new ByteWriter(64);

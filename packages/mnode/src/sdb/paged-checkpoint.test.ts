@@ -90,6 +90,23 @@ function dropOfEachKind(bench) {
   bench.createDatabase('gone', 10);
   bench.create('gone', 20);
   bench.create('gone', 20, 'r');
+  const plain = {
+    db: 'gone',
+    uid: 50,
+    name: 'plain',
+    created: 1,
+    nextColId: 1,
+    nextTagId: 1,
+    schema,
+  };
+  const child = { db: 'gone', uid: bench.nextUid - 1 };
+  bench.take(
+    { kind: 'putSchema', isStable: false, ...plain },
+    { kind: 'putNormal', db: 'gone', uid: 50, vgId: 10, fill: { room: 0, current: 0 } },
+    { kind: 'setComment', comment: 'c', ...child },
+    { kind: 'setTtl', days: 3, setAt: 1, ...child },
+    { kind: 'setCreator', db: 'gone', user: 'ann', runs: [{ firstUid: child.uid, count: 1 }] },
+  );
   const drop = (db, name, id) => ({ kind: 'softDrop', db, name, id, droppedAt: 7 });
   bench.take(drop('d', 't100', 100), drop('d', 'r', 3), drop('gone', 'r', 11), drop('gone', '', 1));
   const table = { name: Buffer.from('staged'), uid: 99, vgId: 2, schemaUid: 2, created: 1 };
@@ -124,8 +141,20 @@ test.each([
   const all = 2 * PAGE_ROWS + 20;
   expect(counts).toEqual([
     [all, all, 2 * PAGE_ROWS, 20],
-    [40, 40, 20, 20],
+    [41, 41, 20, 20],
   ]);
+  const { comments, ttls, creators, schemaByUid } = reopened.machine.state.dbs.get('back');
+  const sizes = () => [
+    comments.size,
+    ttls.size,
+    creators.countOf('ann'),
+    schemaByUid.get(50).tables,
+  ];
+  expect(sizes()).toEqual([1, 1, 1, 1]);
+  reopened.take({ kind: 'softDrop', db: 'back', name: 'r', id: 11, droppedAt: 8 });
+  expect(sizes()).toEqual([1, 1, 0, 1]);
+  reopened.take({ kind: 'purge', db: 'back', ids: [11] });
+  expect(sizes()).toEqual([0, 0, 0, 1]);
 });
 
 test('a checkpoint writes only the changed pages, and removes the files that are mostly outdated', () => {

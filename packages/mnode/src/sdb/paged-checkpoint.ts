@@ -8,10 +8,16 @@ import type { GroupDefinition, Owner } from '../pages/table-groups.ts';
 import { TABLE_NUMBERS, TableIndex } from '../pages/table-index.ts';
 import { definitionsOf, encodeNextIds } from './checkpoint-format.ts';
 import type { Directory } from './db-state.ts';
-import { adoptDirectory, freezeDirectory, type FrozenDirectory } from './directory.ts';
+import {
+  adoptDirectory,
+  droppedRecordWith,
+  freezeDirectory,
+  type FrozenDirectory,
+} from './directory.ts';
 import { FrozenRecords } from './frozen-records.ts';
 import type { PageFile, PageReader, StoredPages } from './page-files.ts';
 import type { SdbState } from './state.ts';
+import { detailRecords } from './table-details.ts';
 
 /** The stored number of an owner is its position here. The tables of a stage belong to nobody. */
 const OWNERS: readonly Owner[] = ['nobody', 'catalog', 'dropped'];
@@ -35,13 +41,17 @@ interface NamedDirectory extends FrozenDirectory {
 /** Takes the state as it is now. */
 export function pagedBodyOf(state: SdbState): PagedBody {
   const nextIds = encodeNextIds(state);
-  const records = new FrozenRecords(definitionsOf(state, droppedRecordsOf(state.dropped)));
+  const droppedDatabases = Array.from(state.dropped.values(), (entry) => {
+    const contents = state.droppedContents.get(entry.id)!;
+    return droppedRecordWith('', entry, [detailRecords(entry.name, contents)]);
+  });
+  const records = new FrozenRecords(definitionsOf(state, droppedDatabases));
   const directories: NamedDirectory[] = [];
   for (const db of state.dbs.values()) {
     const fill = { room: db.room, current: db.current };
     directories.push({ name: db.name, droppedId: 0, fill, ...freezeDirectory(db) });
   }
-  for (const [droppedId, directory] of state.droppedDirectories) {
+  for (const [droppedId, directory] of state.droppedContents) {
     // A dropped database has its fill mark among its records.
     const fill = { room: 0, current: 0 };
     directories.push({ name: '', droppedId, fill, ...freezeDirectory(directory) });
@@ -119,7 +129,8 @@ export function readDirectories(reader: ByteReader, state: SdbState, pages: Page
     const fill = { room: reader.u32(), current: reader.u16() };
     const directory = readDirectory(reader, pages);
     if (reader.error !== undefined) return;
-    if (state.dropped.has(droppedId)) state.droppedDirectories.set(droppedId, directory);
+    const ofDropped = state.droppedContents.get(droppedId);
+    if (ofDropped !== undefined) Object.assign(ofDropped, directory);
     else if (db === undefined) reader.fail('tables of an unknown database');
     else adoptDirectory(Object.assign(db, fill), directory);
   }

@@ -1,9 +1,10 @@
 /** Catalogs outside the replicated state: of a dropped database, or of a backup. */
 import { yieldToEventLoop } from '@tdnode/common';
-import type { SdbRecord } from '@tdnode/contracts';
+import type { Dropped, SdbRecord } from '@tdnode/contracts';
 import { applyRecord } from './apply.ts';
 import { TABLES_PER_RECORD } from './bounded-records.ts';
 import type { DbState } from './db-state.ts';
+import { noteDroppedRollup } from './directory.ts';
 import { emptyState, type SdbState } from './state.ts';
 import { dividedTableRows } from './table-rows.ts';
 
@@ -35,4 +36,10 @@ export async function scratchStateInSlices(records: readonly SdbRecord[]): Promi
 export function scratchDatabase(records: readonly SdbRecord[]): DbState {
   const [db] = scratchState(records).dbs.values();
   return db!;
+}
+
+/** Adds a dropped database's dropped rollups to its scratch copy. Its vnodes need their `keep` when they reopen. */
+export function addDroppedRollups(scratch: DbState, state: SdbState, { id }: Dropped): void {
+  for (const entry of state.droppedContents.get(id)!.dropped.others)
+    noteDroppedRollup(scratch, entry);
 }

@@ -254,9 +254,9 @@ export class SdbMachine implements StateMachine {
 
   /** Frees some of the memory of tables that were purged or discarded. Call it at short intervals. */
   tidy(): void {
-    const { dbs, droppedDirectories } = this.#state;
+    const { dbs, droppedContents } = this.#state;
     for (const { tables } of dbs.values()) tables.tidy();
-    for (const { tables } of droppedDirectories.values()) tables.tidy();
+    for (const { tables } of droppedContents.values()) tables.tidy();
   }
 
   /** Whether the checkpoint on disk is known to be corrupt. */

@@ -20,7 +20,7 @@ import {
   type UserState,
 } from '@tdnode/contracts';
 import type { AlertState } from './alert-state.ts';
-import type { DbState, Directory } from './db-state.ts';
+import type { Contents, DbState } from './db-state.ts';
 import type { TopicState } from './feed-state.ts';
 import type { Stages } from './staged-tables.ts';
 import { VgroupIndex } from './vgroup-index.ts';
@@ -53,8 +53,8 @@ export interface SdbState {
   readonly dbs: Map<string, DbState>;
   /** Dropped databases that can be undropped, by id, oldest first. */
   readonly dropped: Map<number, Dropped>;
-  /** The directories of those, by the same ids. Their `records` have everything else. */
-  readonly droppedDirectories: Map<number, Directory>;
+  /** The contents of those, by the same ids. Their `records` have everything else. */
+  readonly droppedContents: Map<number, Contents>;
   /** Dropped sources whose brokers still have their sessions, by uid, oldest first. */
   readonly droppedSources: Map<number, TransferState>;
   /** The tables that restores and undrops are about to publish. */
@@ -92,7 +92,7 @@ export function emptyState(): SdbState {
     mnodes: new Map(),
     dbs: new Map(),
     dropped: new Map(),
-    droppedDirectories: new Map(),
+    droppedContents: new Map(),
     droppedSources: new Map(),
     stages: new Map(),
     vgroups: new VgroupIndex(),

@@ -2,7 +2,7 @@
 import type { SdbRecord } from '@tdnode/contracts';
 import type { TableList } from '../pages/table-list.ts';
 import type { DbState } from './db-state.ts';
-import { commentRecords, creatorRecords, ttlRecords } from './definitions.ts';
+import { creatorRecords } from './definitions.ts';
 
 /** With fewer comments and ttls per table than this, it is faster to search the tables for those. */
 const FEW = 0.1;
@@ -13,23 +13,22 @@ export function forgetOptions(db: DbState, uid: number): void {
   db.creators.delete(uid);
 }
 
-/** Removes the options of the `count` tables in a list, and returns the records that would set them again. */
-export function takeOptions(db: DbState, list: TableList, count: number): SdbRecord[] {
-  const { comments, ttls, creators } = db;
-  const created = creatorRecords('', (add) => {
-    if (!creators.isEmpty)
-      forEachRun(list, (firstUid, length) => creators.delete(firstUid, length, add));
-  });
-  const uids: number[] = [];
-  if (comments.size + ttls.size < count * FEW) {
-    const withOptions = Float64Array.from([...comments.keys(), ...ttls.keys()]).sort();
-    list.visitUids(withOptions, (uid) => uids.push(uid));
-  } else {
-    list.visitAtOnce(({ uid }) => (comments.has(uid) || ttls.has(uid)) && uids.push(uid));
-  }
-  const records = [...created, ...commentRecords('', db, uids), ...ttlRecords('', db, uids)];
-  for (const uid of uids) forgetOptions(db, uid);
-  return records;
+/** Removes the creators of these tables, which then no longer count for them. Returns the records that would set them again. */
+export function takeCreators({ creators }: DbState, list: TableList): SdbRecord[] {
+  if (creators.isEmpty) return [];
+  return creatorRecords('', (add) =>
+    forEachRun(list, (firstUid, length) => creators.delete(firstUid, length, add)),
+  );
+}
+
+/** Removes the comments and ttls of the `count` tables in a list. */
+export function forgetDetails({ comments, ttls }: DbState, list: TableList, count: number): void {
+  const forget = (uid: number): void => {
+    comments.delete(uid);
+    ttls.delete(uid);
+  };
+  if (comments.size + ttls.size >= count * FEW) list.visitAtOnce(({ uid }) => forget(uid));
+  else list.visitUids(Float64Array.from([...comments.keys(), ...ttls.keys()]).sort(), forget);
 }
 
 /** Visits the tables of a list as runs of consecutive uids. */
