@@ -78,7 +78,7 @@ test('an undrop refuses a name that is taken while it stages the children, and c
   await harness.sql('drop stable s', 'd');
   const session = { ...rootSession, db: 'd' };
   const undrop = harness.mnode.execute('undrop stable s as n', session).catch((error) => error);
-  // The check of the names takes two iterations of the event loop, and the staging four more.
+  // The check of the names takes two iterations of the event loop, and the staging three more.
   for (let iteration = 0; iteration < 3; iteration++) await new Promise(setImmediate);
   await harness.sql('create table n_t11999 using r tags (1)', 'd');
   expect(await undrop).toMatchObject({

@@ -41,7 +41,7 @@ export function applyOperation(state: SdbState, record: OperationRecord, apply: 
     case 'softDropChildren':
       return softDropChildren(state, db!, record, apply);
     case 'stageUndrop':
-      return stageUndrop(state.stages, db!, db!.dropped.get(record.id)!, record.name);
+      return stageUndrop(state, db!, db!.dropped.get(record.id)!, record.name);
     case 'undrop':
       return undrop(state, db, record, apply);
     case 'purge':

@@ -288,16 +288,16 @@ function renamedTo(name: string, record: SdbRecord): SdbRecord {
  * the changes for each vgroup that has one of them.
  */
 function listChildren(
-  { stages }: SdbState,
+  state: SdbState,
   db: DbState,
   entry: Dropped,
   supertable: SchemaState,
 ): ReadonlyMap<number, readonly Uint8Array[]> {
   const { tables } = db;
   const isRenamed = childPrefix(entry.name, supertable.name) !== '';
-  const renamed = isRenamed ? takeRenamedChildren(stages, db, entry, supertable.name) : undefined;
+  const renamed = isRenamed ? takeRenamedChildren(state, db, entry, supertable.name) : undefined;
   // An earlier undrop under another name may have failed.
-  discardStage(stages, -entry.id);
+  discardStage(state.stages, -entry.id);
   if (renamed !== undefined) tables.handOver('dropped', 'nobody', entry.id);
   tables.handOver(renamed ?? 'dropped', 'catalog', entry.id);
   const children = tables.childrenOf(entry.id);

@@ -295,10 +295,17 @@ test.each([0, 1, 100])('%d stageUndrop records do not change what an undrop does
   bench.take({ kind: 'undrop', db: 'd', id: 2, name: 'n' });
   expect([tables.size, tables.uid(tables.findText('n_t100'))]).toEqual([19_999, 100]);
   expect(['t100', 'failed_t100'].map((name) => tables.findText(name))).toEqual([-1, -1]);
-  // Earlier releases number the changes like this.
-  expect(payloads.slice(queued).map((one) => decodeChanges(one).length)).toEqual([
-    10_000, 10_000, 1,
-  ]);
+  expect(payloads.length - queued).toBe(21);
   expect(payloads.at(-1)).toEqual(encodeChanges([{ kind: 'reveal', uid: 2, name: 'n' }]));
   expect(bench.machine.state.stages.size).toBe(0);
+});
+
+test('during an upgrade, an undrop divides its changes as earlier releases do', () => {
+  const bench = Bench.withTables(19_999, { level: Level.stagedUndrops - 1 });
+  bench.take({ kind: 'softDrop', db: 'd', name: 's', id: 2, droppedAt: 7 });
+  const { payloads } = bench.machine.state.dbs.get('d').vgroups[0].changes;
+  const queued = payloads.length;
+  bench.take({ kind: 'undrop', db: 'd', id: 2, name: 'n' });
+  const lengths = payloads.slice(queued).map((one) => decodeChanges(one).length);
+  expect(lengths).toEqual([10_000, 10_000, 1]);
 });

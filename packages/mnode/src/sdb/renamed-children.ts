@@ -4,16 +4,21 @@
  * records spread that work over many steps. The result is the same without them.
  */
 import { isStateTableName, runSteps, type Steps } from '@tdnode/common';
-import { encodeChanges, type Change, type Dropped } from '@tdnode/contracts';
+import { Level, encodeChanges, type Change, type Dropped } from '@tdnode/contracts';
 import type { TableIndex } from '../pages/table-index.ts';
 import { decodeBatch } from './batch.ts';
 import { TABLES_PER_RECORD } from './bounded-records.ts';
 import { schemaChange } from './change-queue.ts';
 import type { DbState } from './db-state.ts';
 import { discardStage, type Stage, type Stages } from './staged-tables.ts';
+import { levelInForce, type SdbState } from './state.ts';
 
-/** The changes in one payload. Payloads are numbered, so the mnodes of all releases must divide them alike. */
-const CHANGES_PER_PAYLOAD = 10_000;
+/**
+ * The changes in one payload, which a vnode applies without a pause. Payloads are numbered, so the
+ * mnodes must divide them alike, and those of earlier releases make larger ones.
+ */
+const CHANGES_PER_PAYLOAD = 1000;
+const EARLIER_CHANGES_PER_PAYLOAD = 10_000;
 
 /**
  * Returns a child table's name when its supertable is restored as `newSupertable`. Under a new name
@@ -39,14 +44,15 @@ export class RenamedChildren implements Stage {
   readonly steps: Steps<void>;
   isComplete = false;
 
-  constructor(tables: TableIndex, entry: Dropped, name: string) {
+  constructor(tables: TableIndex, entry: Dropped, name: string, level: number) {
     this.tables = tables;
     this.name = name;
-    this.steps = this.#stage(entry);
+    const isUpgraded = level >= Level.stagedUndrops;
+    this.steps = this.#stage(entry, isUpgraded ? CHANGES_PER_PAYLOAD : EARLIER_CHANGES_PER_PAYLOAD);
   }
 
   /** Each step takes the same tables on every mnode, however its pages are filled. */
-  *#stage(entry: Dropped): Steps<void> {
+  *#stage(entry: Dropped, changesPerPayload: number): Steps<void> {
     const prefix = childPrefix(entry.name, this.name);
     const schema = decodeBatch(entry.records).find((record) => record.kind === 'putSchema')!;
     const first = schemaChange({ ...schema, name: this.name });
@@ -60,11 +66,7 @@ export class RenamedChildren implements Stage {
         const changes = unsent.get(vgId) ?? [first];
         unsent.set(vgId, changes);
         changes.push({ kind: 'reveal', uid, name });
-        if (changes.length === CHANGES_PER_PAYLOAD) {
-          this.#addPayload(vgId, changes.splice(0));
-          // The vgroups fill evenly, so their payloads would all be due in one step.
-          yield;
-        }
+        if (changes.length === changesPerPayload) this.#addPayload(vgId, changes.splice(0));
         if (++count % TABLES_PER_RECORD === 0) yield;
       }
     }
@@ -89,29 +91,30 @@ export function areChildrenStaged(stages: Stages, entry: Dropped, name: string):
 }
 
 /** Applies `stageUndrop`: stages up to `TABLES_PER_RECORD` more children. */
-export function stageUndrop(stages: Stages, db: DbState, entry: Dropped, name: string): void {
-  stageFor(stages, db, entry, name).steps.next();
+export function stageUndrop(state: SdbState, db: DbState, entry: Dropped, name: string): void {
+  stageFor(state, db, entry, name).steps.next();
 }
 
 /** Stages the remaining children, and takes the stage out of `stages`. */
 export function takeRenamedChildren(
-  stages: Stages,
+  state: SdbState,
   db: DbState,
   entry: Dropped,
   name: string,
 ): RenamedChildren {
-  const stage = stageFor(stages, db, entry, name);
+  const stage = stageFor(state, db, entry, name);
   runSteps(stage.steps);
-  stages.delete(-entry.id);
+  state.stages.delete(-entry.id);
   return stage;
 }
 
-function stageFor(stages: Stages, db: DbState, entry: Dropped, name: string): RenamedChildren {
+function stageFor(state: SdbState, db: DbState, entry: Dropped, name: string): RenamedChildren {
+  const { stages } = state;
   const earlier = stages.get(-entry.id);
   if (earlier instanceof RenamedChildren && earlier.name === name) return earlier;
   // An undrop under yet another name may have failed.
   discardStage(stages, -entry.id);
-  const stage = new RenamedChildren(db.tables, entry, name);
+  const stage = new RenamedChildren(db.tables, entry, name, levelInForce(state));
   stages.set(-entry.id, stage);
   return stage;
 }
