@@ -142,3 +142,20 @@ test('addAll and findCommon agree with single operations, also after deletions',
     }),
   );
 });
+
+test('truncate removes the newest names, and leaves the others findable among deleted ones', () => {
+  const map = new NameMap();
+  const names = Array.from({ length: 3000 }, (_, i) => `t${i}`);
+  const isDeleted = (i: number): boolean => i % 7 === 0;
+  for (const end of [2000, 100, 2999, 0]) {
+    for (const [i, name] of names.entries()) {
+      if (find(map, name) < 0) set(map, name, i);
+      if (isDeleted(i)) map.delete(bytes(name), 0, name.length);
+    }
+    map.truncate(end);
+    const expected = names.map((_, i) => (i >= end || isDeleted(i) ? -1 : i));
+    expect(names.map((name) => find(map, name))).toEqual(expected);
+    expect(map.size).toBe(expected.filter((value) => value >= 0).length);
+  }
+  expect(map.nameBytes).toBe(0);
+});

@@ -1,7 +1,6 @@
 import { freeBuffers, outgrow } from '../threads/free-buffers.ts';
 
 const EMPTY = 0;
-const TOMBSTONE = 0xffffffff;
 
 /** Byte translation tables for lookups: the identity, and ASCII lower-casing. */
 const EXACT = Uint8Array.from({ length: 256 }, (_, byte) => byte);
@@ -24,8 +23,8 @@ export interface NameList {
  *
  * Names are stored consecutively in one byte array, the arena. Each slot of the hash table (open
  * addressing, linear probing, load at most 1/2) holds an entry's index plus 1, and an entry holds
- * the hash, arena offset, length and value. A deletion leaves a tombstone, which counts towards the
- * load until the next rebuild. The overhead is 22 to 44 bytes per name, depending on how full the
+ * the hash, arena offset, length and value. A deleted entry has a negative value, and keeps its
+ * slot until the next rebuild. The overhead is 22 to 44 bytes per name, depending on how full the
  * arrays are.
  */
 export class NameMap {
@@ -36,13 +35,17 @@ export class NameMap {
   #values = new Int32Array(32);
   #entries = 0;
   #live = 0;
-  #usedSlots = 0;
   #arena = new Uint8Array(512);
   #arenaEnd = 0;
 
   /** Number of names. */
   get size(): number {
     return this.#live;
+  }
+
+  /** The bytes of the names, including deleted ones. */
+  get nameBytes(): number {
+    return this.#arenaEnd;
   }
 
   /** Bytes of memory held. */
@@ -116,8 +119,6 @@ export class NameMap {
    */
   addAll(other: NameMap, valueShift: number): void {
     this.reserve(other.#entries);
-    if (this.#usedSlots + other.#live > this.#slots.length / 2)
-      this.#rebuild(this.#live + other.#live);
     const arenaShift = this.#arenaEnd;
     this.#reserveArena(other.#arenaEnd);
     this.#arena.set(other.#arena.subarray(0, other.#arenaEnd), arenaShift);
@@ -139,11 +140,30 @@ export class NameMap {
     const slot = this.#slotOf(bytes, from, to, hashName(bytes, from, to));
     if (slot < 0) return -1;
     const entry = this.#slots[slot]! - 1;
-    this.#slots[slot] = TOMBSTONE;
     const value = this.#values[entry]!;
     this.#values[entry] = -1;
     this.#live--;
     return value;
+  }
+
+  /**
+   * Removes the newest names, back to the last one whose value is below `end`. It costs only what it
+   * removes: no older name was placed past the slot of a newer one, so that slot is simply emptied.
+   */
+  truncate(end: number): void {
+    const slots = this.#slots;
+    const mask = slots.length - 1;
+    while (this.#entries > 0) {
+      const entry = this.#entries - 1;
+      const value = this.#values[entry]!;
+      if (value >= 0 && value < end) return;
+      let slot = this.#hashes[entry]! & mask;
+      while (slots[slot] !== entry + 1) slot = (slot + 1) & mask;
+      slots[slot] = EMPTY;
+      if (value >= 0) this.#live--;
+      this.#entries = entry;
+      this.#arenaEnd = this.#starts[entry]!;
+    }
   }
 
   /** Removes all names whose value matches, in one pass: tens of milliseconds for a million. */
@@ -162,7 +182,6 @@ export class NameMap {
     this.#slots = new Uint32Array(64);
     this.#entries = 0;
     this.#live = 0;
-    this.#usedSlots = 0;
     this.#arenaEnd = 0;
   }
 
@@ -219,10 +238,9 @@ export class NameMap {
     for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
       const slotValue = slots[slot]!;
       if (slotValue === EMPTY) return -1;
-      if (slotValue === TOMBSTONE) continue;
       const entry = slotValue - 1;
-      if (this.#hashes[entry] === hash && this.#equals(entry, bytes, from, to, byteMap))
-        return slot;
+      if (this.#hashes[entry] !== hash || this.#values[entry]! < 0) continue;
+      if (this.#equals(entry, bytes, from, to, byteMap)) return slot;
     }
   }
 
@@ -244,7 +262,7 @@ export class NameMap {
   }
 
   #append(bytes: Uint8Array, from: number, to: number, hash: number, value: number): void {
-    if ((this.#usedSlots + 1) * 2 > this.#slots.length) this.#rebuild();
+    if ((this.#entries + 1) * 2 > this.#slots.length) this.#rebuild();
     if (this.#entries === this.#hashes.length) this.#growEntries(this.#entries * 2);
     const length = to - from;
     this.#reserveArena(length);
@@ -270,7 +288,6 @@ export class NameMap {
     let slot = hash & mask;
     while (this.#slots[slot] !== EMPTY) slot = (slot + 1) & mask;
     this.#slots[slot] = entry + 1;
-    this.#usedSlots++;
   }
 
   #growEntries(capacity: number): void {
@@ -305,7 +322,6 @@ export class NameMap {
     while (slots < Math.max(kept * 4, wanted * 2)) slots *= 2;
     freeBuffers([this.#slots]);
     this.#slots = new Uint32Array(slots);
-    this.#usedSlots = 0;
     for (let entry = 0; entry < kept; entry++) this.#place(entry, this.#hashes[entry]!);
   }
 }

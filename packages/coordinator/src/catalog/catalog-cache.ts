@@ -1,6 +1,7 @@
 import {
   ByteWriter,
   NameMap,
+  outgrow,
   updateOf,
   type DbOptions,
   type TagValue,
@@ -25,6 +26,12 @@ const MAX_SCHEMAS = 65_536;
 const TABLES_PER_SCHEMA = 10;
 /** Fewer evicted tables than this are not worth looking up the others again. */
 const MIN_UNUSED_TABLES = 10_000;
+/** The share of its entries that a full cache keeps. */
+const KEPT_SHARE = 7 / 8;
+/** After this many evictions, which replace the cache's size twice, the kept tables must have been used. */
+const EVICTIONS_PER_REVIEW = 16;
+/** The schema slot of a table whose schema was evicted. */
+const NO_SCHEMA = 0xffffffff;
 
 interface Database {
   readonly meta: DbMeta;
@@ -48,8 +55,8 @@ const keyWriter = new ByteWriter();
  * `#schemas`.
  *
  * The mnode's change notifications evict a table or a whole database. Evicting a supertable
- * invalidates its schema slot, so its child tables are looked up again. A full cache is cleared
- * completely. Any entry may be stale: a vnode then rejects the write, and the write is retried (see
+ * invalidates its schema slot, so its child tables are looked up again. A full cache evicts its
+ * newest entries. Any entry may be stale: a vnode then rejects the write, and the write is retried (see
  * write/run-write.ts). Selects read it through `SelectCatalog`, which knows when none is.
  */
 export class CatalogCache implements InsertCatalog {
@@ -64,6 +71,8 @@ export class CatalogCache implements InsertCatalog {
   #vgIds = new Int32Array(64);
   #schemaOf = new Uint32Array(64);
   #supertableFlags = new Uint8Array(64);
+  /** Whether a table was used since the last review. */
+  #usedFlags = new Uint8Array(64);
   #tables = 0;
   /** The ordinals of evicted tables, which are not reused until the cache is cleared. */
   #unusedTables = 0;
@@ -79,6 +88,9 @@ export class CatalogCache implements InsertCatalog {
   readonly #examples = new WeakMap<TableSchema, TableMeta>();
   #seriesKeyBytes = 0;
   #generation = 0;
+  #evictions = 0;
+  /** The running loads that no eviction may interrupt. */
+  #protectedLoads = 0;
   #isEvicting = false;
   readonly #mnode: MnodeService;
   readonly #maxTables: number;
@@ -100,6 +112,11 @@ export class CatalogCache implements InsertCatalog {
    */
   get generation(): number {
     return this.#generation;
+  }
+
+  /** How often `makeRoom` has removed entries. */
+  get evictions(): number {
+    return this.#evictions;
   }
 
   get size(): number {
@@ -194,11 +211,13 @@ export class CatalogCache implements InsertCatalog {
     if (this.#schemas[supertable.ordinal] !== supertable) return;
     let series = this.#series.get(supertable);
     if (series === undefined) this.#series.set(supertable, (series = new NameMap()));
-    const table = this.#tables++;
-    if (table === this.#uids.length) this.#grow();
     const key = seriesKeyOf(tags);
-    series.set(key, 0, key.length, table);
-    this.#seriesKeyBytes += key.length;
+    let table = series.find(key, 0, key.length);
+    if (table < 0) {
+      table = this.#nextOrdinal();
+      series.set(key, 0, key.length, table);
+      this.#seriesKeyBytes += key.length;
+    }
     this.#uids[table] = uid;
     this.#vgIds[table] = vgId;
     this.#supertableFlags[table] = 0;
@@ -217,7 +236,9 @@ export class CatalogCache implements InsertCatalog {
     return this.#supertableFlags[table] === 1;
   }
 
+  /** Every write and select asks for it, so it marks the table as used. */
   uid(table: number): number {
+    this.#usedFlags[table] = 1;
     return this.#uids[table]!;
   }
 
@@ -256,8 +277,7 @@ export class CatalogCache implements InsertCatalog {
     const bytes = encoder.encode(meta.name);
     let table = database.tables.find(bytes, 0, bytes.length);
     if (table < 0) {
-      table = this.#tables++;
-      if (table === this.#uids.length) this.#grow();
+      table = this.#nextOrdinal();
       database.tables.set(bytes, 0, bytes.length, table);
     }
     this.#uids[table] = meta.uid;
@@ -267,15 +287,73 @@ export class CatalogCache implements InsertCatalog {
     return table;
   }
 
+  /** Runs `load`, and lets `makeRoom` do nothing meanwhile. */
+  async withoutEviction(load: () => Promise<void>): Promise<void> {
+    this.#protectedLoads++;
+    try {
+      await load();
+    } finally {
+      this.#protectedLoads--;
+    }
+  }
+
   /**
-   * Clears the cache if it is full, or if most of its entries have been evicted. That invalidates all
-   * ordinals, so call it only between statements.
+   * Evicts the newest entries of a full cache. Fleets write to all their tables in turn, so the least
+   * recently used table would always be the one that is needed next. A cache whose entries are mostly
+   * dead is cleared. Either invalidates ordinals, so call it only between statements.
    */
-  clearIfFull(): void {
+  makeRoom(): void {
     const tables = this.#tables + this.#seriesKeyBytes / TABLE_BYTES;
-    const isFull = tables >= this.#maxTables || this.#schemas.length >= MAX_SCHEMAS;
-    if (!isFull && !this.#isMostlyUnused()) return;
+    const hasAllSchemas = this.#schemas.length >= MAX_SCHEMAS;
+    const isMostlyUnused = this.#isMostlyUnused();
+    if (tables < this.#maxTables && !hasAllSchemas && !isMostlyUnused) return;
+    if (this.#protectedLoads > 0) return;
     this.#generation++;
+    this.#evictions++;
+    const isReviewDue = this.#evictions % EVICTIONS_PER_REVIEW === 0;
+    if (isMostlyUnused || (isReviewDue && !this.#reviewUse())) return this.#clear();
+    // One large statement can take the cache far beyond its limit.
+    const fittingShare = Math.min(1, this.#maxTables / tables);
+    this.#keepTables(Math.floor(this.#tables * fittingShare * KEPT_SHARE));
+    if (hasAllSchemas) this.#keepSchemas(MAX_SCHEMAS * KEPT_SHARE);
+  }
+
+  /** Returns whether most tables were used since the last call. If not, another fleet has replaced them. */
+  #reviewUse(): boolean {
+    let used = 0;
+    for (let table = 0; table < this.#tables; table++) used += this.#usedFlags[table]!;
+    this.#usedFlags.fill(0);
+    return used > this.#tables / 2;
+  }
+
+  /** Evicts the tables from ordinal `end` on. In each map, ordinals ascend in the order of insertion. */
+  #keepTables(end: number): void {
+    this.#tables = end;
+    this.#seriesKeyBytes = 0;
+    let live = 0;
+    for (const database of this.#databases) {
+      database?.tables.truncate(end);
+      live += database?.tables.size ?? 0;
+    }
+    for (const schema of this.#schemas) {
+      const series = schema && this.#series.get(schema);
+      if (series === undefined) continue;
+      series.truncate(end);
+      live += series.size;
+      this.#seriesKeyBytes += series.nameBytes;
+    }
+    this.#unusedTables = end - live;
+  }
+
+  /** Evicts the schemas from slot `end` on. Other schemas get those slots, so no table may refer to them. */
+  #keepSchemas(end: number): void {
+    for (const schema of this.#schemas.slice(end)) this.#invalidateSchema(schema?.schemaUid);
+    this.#schemas.length = end;
+    for (let table = 0; table < this.#tables; table++)
+      if (this.#schemaOf[table]! >= end) this.#schemaOf[table] = NO_SCHEMA;
+  }
+
+  #clear(): void {
     this.#databases = [];
     this.#databaseNames = new NameMap();
     this.#databaseOrdinals.clear();
@@ -375,20 +453,17 @@ export class CatalogCache implements InsertCatalog {
     this.#limitedSchemas.delete(uid!);
   }
 
-  #grow(): void {
-    const size = this.#tables * 2;
-    const uids = new Float64Array(size);
-    uids.set(this.#uids);
-    this.#uids = uids;
-    const vgIds = new Int32Array(size);
-    vgIds.set(this.#vgIds);
-    this.#vgIds = vgIds;
-    const schemaOf = new Uint32Array(size);
-    schemaOf.set(this.#schemaOf);
-    this.#schemaOf = schemaOf;
-    const supertables = new Uint8Array(size);
-    supertables.set(this.#supertableFlags);
-    this.#supertableFlags = supertables;
+  #nextOrdinal(): number {
+    if (this.#tables === this.#uids.length) this.#grow(this.#tables * 2);
+    return this.#tables++;
+  }
+
+  #grow(size: number): void {
+    this.#uids = outgrow(this.#uids, new Float64Array(size));
+    this.#vgIds = outgrow(this.#vgIds, new Int32Array(size));
+    this.#schemaOf = outgrow(this.#schemaOf, new Uint32Array(size));
+    this.#supertableFlags = outgrow(this.#supertableFlags, new Uint8Array(size));
+    this.#usedFlags = outgrow(this.#usedFlags, new Uint8Array(size));
   }
 }
 

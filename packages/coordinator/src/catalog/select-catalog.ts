@@ -123,7 +123,7 @@ export class SelectCatalog {
       user === undefined ? await neighboursOf(found.tables, this.#tables, this.#source) : [];
     // With a split whose news has yet to arrive, it would not fit the vgroups of the cached tables.
     if (generation !== this.#generation || !this.#tables.hasSplitsOf(database)) return found;
-    this.#tables.clearIfFull();
+    this.#tables.makeRoom();
     this.#tables.addDatabase(database);
     this.#descriptions.set(db, database);
     if (user !== undefined || found.views !== undefined) this.#keep(db, names, user, whole);

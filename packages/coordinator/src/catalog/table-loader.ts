@@ -50,6 +50,7 @@ export class TableLoader {
   readonly #session: Session;
   /** Keys of tables that the mnode does not have. */
   readonly #missing = new Set<string>();
+  #hasMetEviction = false;
 
   constructor(environment: SeriesEnvironment, cache: CatalogCache, session: Session) {
     this.#environment = environment;
@@ -79,6 +80,15 @@ export class TableLoader {
    * created nothing else, because an earlier clause of the same INSERT may create that table.
    */
   async load(needs: InsertNeeds, skip?: SkipTable): Promise<void> {
+    const cache = this.#cache;
+    // A full cache evicts its newest tables, so other statements could undo every load of a large one.
+    if (this.#hasMetEviction) return cache.withoutEviction(() => this.#load(needs, skip));
+    const { evictions } = cache;
+    await this.#load(needs, skip);
+    this.#hasMetEviction = cache.evictions !== evictions;
+  }
+
+  async #load(needs: InsertNeeds, skip: SkipTable | undefined): Promise<void> {
     for (const name of needs.databases) await this.#loadDatabase(name);
     for (const children of groupedBy(needs.children, (child) =>
       tableKey(child.db, child.supertable),
@@ -166,6 +176,8 @@ export class TableLoader {
     if (refused.kind === 'forbidden') return outsideGrants(child, 'created');
     if (refused.kind === 'overUserLimit')
       return overTableLimit(userOfLogin(this.#session.user), refused.maxTables);
+    if (refused.kind === 'overMemory')
+      return new TaosError(ErrorCode.MND_TOO_MANY_TIMESERIES, undefined, { detail: reason });
     return invalidOperation('invalid table name', reason);
   }
 

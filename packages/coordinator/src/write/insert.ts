@@ -49,7 +49,7 @@ export class Inserter {
     mayWrite?: InsertContext['mayWrite'],
   ): Promise<Inserted> {
     const environment = this.#environment;
-    environment.cache.clearIfFull();
+    environment.cache.makeRoom();
     const source = new InsertSource(environment, this.#parser, sql, session, mayWrite);
     return runWrite(source, environment.vnodes, environment.clock);
   }

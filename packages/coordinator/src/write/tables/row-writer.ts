@@ -46,7 +46,7 @@ export class RowWriter {
     for (const set of write.sets) checkRowSet(set);
     const hasRules = this.#options.featureLevel() >= Level.duplicateRules;
     if (write.rule !== undefined && !hasRules) throw levelNotReached(Level.duplicateRules);
-    cache.clearIfFull();
+    cache.makeRoom();
     const loader = new TableLoader(this.#options, cache, session);
     const account = new Account(pool, newOwner(session.user));
     const { copiedFrom = 0, mode = 'insert' } = write;
