@@ -117,7 +117,7 @@ export function compactionJob(
   const { tombstones } = context.files;
   const removed = sources.map((file) => file.entry.seq);
   const seq = context.allocateSeqs(1);
-  const omitted = new Set(context.dropped.upTo(Infinity));
+  const isOmitted = context.dropped.snapshot();
   const input = {
     files: sources,
     seq,
@@ -131,7 +131,7 @@ export function compactionJob(
     kind: 'compaction',
     run: (output) => runCompaction(input, output),
     edit: (added) => ({
-      droppedTids: droppedLeft(context, new Set(removed), (tid) => !omitted.has(tid)),
+      droppedTids: droppedLeft(context, new Set(removed), (tid) => !isOmitted(tid)),
       tombstones: tombstonesLeft(context, removed, added),
       nextSeq: context.nextSeq,
       removed,
