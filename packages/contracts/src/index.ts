@@ -66,6 +66,7 @@ export type {
   VnodeSpace,
 } from './services/disk-space.ts';
 export * from './services/streams.ts';
+export * from './table-memory.ts';
 export * from './services/transfers.ts';
 export * from './services/undo.ts';
 export * from './services/vnode-config.ts';

@@ -283,6 +283,8 @@ export const Level = {
   typedStates: 40,
   /** For `explain analyze`, a part reports the rows, times and spills of its operators. */
   measuredParts: 40,
+  /** Dnodes report the memory of their tables, and the mnode refuses those that would not fit. */
+  tableMemory: 40,
 } as const;
 
 /** The highest level that this build supports. */

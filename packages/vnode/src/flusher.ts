@@ -214,7 +214,7 @@ export class Flusher {
       this.#hasStartedSync = true;
       replica.syncLater();
     }
-    if (this.#needsWalSync || this.#host.undo.isSealing) return;
+    if (this.#needsWalSync || this.#host.undo.isSealing || metaStore.isCheckpointing) return;
     this.#delayTicksOnError(() => {
       replica.prepareFlush(this.#version);
       metaStore.save(this.#version);
@@ -228,6 +228,7 @@ export class Flusher {
     if (this.#version === 0) return;
     if (this.#needsWalSync) this.#host.replica.sync();
     this.#host.undo.finishSeal();
+    this.#host.metaStore.runSlice(Infinity);
     if (this.state === 'waiting') this.#tryRelease();
     if (this.state === 'waiting') return;
     this.#host.store.finishFlush();

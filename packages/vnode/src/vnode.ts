@@ -31,6 +31,7 @@ import { Flusher } from './flusher.ts';
 import { closeVnodeFiles, openVnodeFiles, type VnodeFiles } from './heal/open-files.ts';
 import { VnodeHealer } from './heal/vnode-healer.ts';
 import { ImagePins } from './image/pins.ts';
+import type { MetaLoader } from './meta/meta-loader.ts';
 import type { MetaStore } from './meta/meta-store.ts';
 import { TagHistory } from './permitted-tables.ts';
 import { RecentWrites } from './recent-writes.ts';
@@ -155,8 +156,13 @@ export class Vnode {
   #isRetired = false;
 
   /** Opens the vnode in `folder` and replays its WAL. Throws CorruptionError or a disk error. */
-  static open(services: VnodeServices, folder: string, config: VnodeConfig): Vnode {
-    const vnode = new Vnode({ services, folder, config });
+  static open(
+    services: VnodeServices,
+    folder: string,
+    config: VnodeConfig,
+    loadedMeta?: MetaLoader,
+  ): Vnode {
+    const vnode = new Vnode({ services, folder, config, loadedMeta });
     try {
       vnode.#start();
       return vnode;
@@ -497,7 +503,8 @@ export class Vnode {
       this.store.runSlice(deadline, mayCompact && !this.undo.wantsExtraction()) === 'more';
     const isHealing = this.healer.runSlice(deadline);
     const isRemoving = this.remover.runSlice(deadline);
-    this.hasWork = isSaving || isBusy || isHealing || isRemoving;
+    const isCheckpointing = this.metaStore.runSlice(deadline);
+    this.hasWork = isSaving || isCheckpointing || isBusy || isHealing || isRemoving;
     this.#flusher.afterSlice();
     const mayExtract = mayRewrite && !this.isFlushing && !this.undo.isParked;
     if (mayExtract && this.undo.wantsExtraction()) this.hasWork = true;
@@ -532,6 +539,7 @@ export class Vnode {
       fileBytes: stats.fileBytes,
       lastChange: this.meta.lastChange,
       guardsTags: this.meta.tagGuard.isOn,
+      tableMemory: { bytes: this.meta.heldBytes, lastChange: this.meta.lastChange },
       logRecords: this.replica.lastVersion - this.replica.firstRetainedVersion + 1,
       commits: stats.flushes,
       duplicates: this.duplicates.counts,
@@ -569,10 +577,12 @@ interface Opening {
   readonly services: VnodeServices;
   readonly folder: string;
   readonly config: VnodeConfig;
+  /** The tables in `folder`, if they are loaded already. */
+  readonly loadedMeta?: MetaLoader | undefined;
 }
 
 /** Opens the metadata and the store. Leaves nothing open if it throws. */
-function openFiles({ services, folder, config }: Opening): VnodeFiles {
+function openFiles({ services, folder, config, loadedMeta }: Opening): VnodeFiles {
   const { fs, clock, logger, openFiles, cache } = services;
   finishInstall(fs, folder);
   for (const name of VNODE_FOLDERS) fs.makeFolder(`${folder}/${name}`); // made durable when the replica's state file syncs `folder`
@@ -585,5 +595,5 @@ function openFiles({ services, folder, config }: Opening): VnodeFiles {
     ...(openFiles === undefined ? {} : { openFiles }),
     ...(cache === undefined ? {} : { cache }),
   };
-  return openVnodeFiles(options, folder);
+  return openVnodeFiles(options, folder, loadedMeta);
 }

@@ -1,4 +1,10 @@
-import { CorruptionError, type FileHandle, type FileSystem, type Logger } from '@tdnode/common';
+import {
+  CorruptionError,
+  freeBuffers,
+  type FileHandle,
+  type FileSystem,
+  type Logger,
+} from '@tdnode/common';
 import { segmentVersion } from './format.ts';
 import { SegmentIndex } from './segment-index.ts';
 import { readSegment, scanSegment, type SegmentScan } from './segment-reader.ts';
@@ -117,7 +123,9 @@ function dropFlushed(fs: FileSystem, folder: string, flushedVersion: number): Se
 
 /** Scans a segment that must start directly after `lastVersion`. */
 export function scanOne(fs: FileSystem, segment: SegmentInfo, lastVersion: number): SegmentScan {
-  const scan = scanSegment(readSegment(fs, segment.path), segment.firstVersion);
+  const bytes = readSegment(fs, segment.path);
+  const scan = scanSegment(bytes, segment.firstVersion);
+  freeBuffers([bytes]);
   if (segment.firstVersion === lastVersion + 1) return scan;
   const bad = `segment begins with version ${segment.firstVersion} where ${lastVersion + 1} was expected`;
   const index = new SegmentIndex(segment.firstVersion);

@@ -18,6 +18,9 @@ import { SegmentIndex } from './segment-index.ts';
  */
 export const UNFINISHED_SUFFIX = '.new';
 
+/** A long segment is synced in parts of this size, so that no sync blocks the thread for long. */
+const SYNC_BYTES = 8 * 1024 * 1024;
+
 /** A record to be written. */
 export interface NewRecord {
   readonly type: number;
@@ -31,21 +34,26 @@ interface WholeSegment {
   readonly bytes: number;
 }
 
-/** Writes `records` as a new segment. On an I/O error, removes the temporary file and rethrows. */
-export function writeWholeSegment(
+/**
+ * Writes `records` as a new segment, and yields after each. Removes the temporary file if it is
+ * abandoned, or on an I/O error, which it rethrows.
+ */
+export function* writeWholeSegment(
   fs: FileSystem,
   folder: string,
   firstVersion: number,
   records: Iterable<NewRecord>,
-): WholeSegment {
+): Generator<void, WholeSegment> {
   const path = `${folder}/${segmentName(firstVersion)}`;
   const unfinished = `${path}${UNFINISHED_SUFFIX}`;
   const index = new SegmentIndex(firstVersion);
   const handle = fs.open(unfinished, 'create');
+  let isComplete = false;
   try {
     const knownSynced = firstVersion - 1;
     handle.write(writeSegmentHeader(firstVersion, knownSynced), 0);
     let bytes = SEGMENT_HEADER_BYTES;
+    let syncedBytes = 0;
     for (const { type, payload } of records) {
       const record = new Uint8Array(recordBytes(payload.length));
       record.set(payload, RECORD_HEADER_BYTES);
@@ -56,13 +64,20 @@ export function writeWholeSegment(
       bytes += record.length;
       index.push(bytes, 0, type);
       freeBuffers([record]);
+      if (bytes - syncedBytes >= SYNC_BYTES) {
+        handle.sync();
+        syncedBytes = bytes;
+      }
+      yield;
     }
     handle.sync();
     fs.rename(unfinished, path);
+    isComplete = true;
     return { segment: { firstVersion, path, index }, handle, bytes };
-  } catch (error) {
-    handle.close();
-    if (fs.exists(unfinished)) fs.unlink(unfinished);
-    throw error;
+  } finally {
+    if (!isComplete) {
+      handle.close();
+      if (fs.exists(unfinished)) fs.unlink(unfinished);
+    }
   }
 }

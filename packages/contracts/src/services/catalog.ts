@@ -306,6 +306,8 @@ const seriesTable = union({
   forbidden: variant(4, {}, { since: Level.tableGrants }),
   /** The user has reached its `max_tables`. */
   overUserLimit: variant(5, { maxTables: count }, { since: Level.userUsage }),
+  /** A dnode has no memory for it. */
+  overMemory: variant(6, { reason: text(1024) }, { since: Level.tableMemory }),
 });
 export type SeriesTable = TypeOf<typeof seriesTable>;
 

@@ -121,6 +121,8 @@ const report = struct({
   fitness: advisory(Level.leaderFitness, fitness),
   /** Its `minimalDataDirGB`, and its number of engine threads. */
   capacity: advisory(Level.spreading, struct({ reserveBytes: f64, engines: count })),
+  /** The `memoryLimit` that is in force. */
+  memoryLimitBytes: advisory(Level.tableMemory, f64),
 });
 export type StatusReport = TypeOf<typeof report>;
 

@@ -70,6 +70,9 @@ const usage = struct({
   memoryBytes: count,
 });
 
+/** What a replica's tables hold (table-memory.ts), after the change from the mnode with that number. */
+const tableMemory = struct({ bytes: count, lastChange: count });
+
 /** The statistics of one replica. */
 export const vnodeStats = struct({
   db: text(255),
@@ -103,6 +106,7 @@ export const vnodeStats = struct({
   space: advisory(Level.diskAccounts, vnodeSpace),
   /** Whether it has applied a `guardTags`. */
   guardsTags: advisory(Level.tagHistories, bool),
+  tableMemory: advisory(Level.tableMemory, tableMemory),
 });
 export type VnodeStats = TypeOf<typeof vnodeStats>;
 
@@ -139,5 +143,6 @@ export const vnodeReport = struct({
   space: advisory(Level.diskAccounts, vnodeSpace),
   /** Whether it has applied a `guardTags`. Reported with `lastChange`. */
   guardsTags: advisory(Level.tagHistories, bool),
+  tableMemory: advisory(Level.tableMemory, tableMemory),
 });
 export type VnodeReport = TypeOf<typeof vnodeReport>;

@@ -6,6 +6,7 @@ import type {
   SeedStart,
   VnodeConfig,
 } from '@tdnode/contracts';
+import type { MetaLoader } from '../meta/meta-loader.ts';
 import {
   copyLog,
   copyLogBefore,
@@ -40,7 +41,7 @@ export interface ImageHost {
   /** Throws if the vnode is not open. */
   get(vgId: VgId): Vnode;
   /** Opens a vnode whose folder is in place; throws if that fails. */
-  open(config: VnodeConfig): void;
+  open(config: VnodeConfig, loadedMeta?: MetaLoader): void;
   /**
    * Sends the replication frames that an operation has produced on a vnode, and schedules the
    * background work that it has started.
@@ -164,11 +165,11 @@ export class EngineImages {
   async #finish(vgId: VgId, end: SeedEnd): Promise<FinishedSeed> {
     const host = this.#host;
     const { seed, disk } = this.#use(vgId);
-    const finished = await seed.finish(end);
+    const { loadedMeta, ...finished } = await seed.finish(end);
     const first = initialMembers(end.config, 0, host.dnodeId());
     installSeed(disk, seed.folder, end.config, { ...first, filesVersion: finished.version });
     this.#seeds.delete(vgId);
-    host.open(end.config);
+    host.open(end.config, loadedMeta);
     return finished;
   }
 

@@ -26,6 +26,7 @@ import {
 } from '@tdnode/contracts';
 import type { RunFragment } from '@tdnode/query';
 import { OpenFiles, PageCache } from '@tdnode/tsdb';
+import type { MetaLoader } from '../meta/meta-loader.ts';
 import { measureDiskUsage } from '../disk-usage.ts';
 import { findSeries } from '../find-series.ts';
 import { advanceFlush } from '../flush-request.ts';
@@ -190,7 +191,7 @@ export class Engine {
       disks: this.#disks,
       clock,
       logger,
-      open: (folder, config) => this.#open(folder, config),
+      open: (folder, config, loadedMeta) => this.#open(folder, config, loadedMeta),
       onRemoved: (vnode) => {
         this.#memory.forget(vnode);
         this.#working.delete(vnode);
@@ -340,8 +341,8 @@ export class Engine {
       dnodeId: () => this.#replication.dnodeId,
       has: (vgId) => this.#slots.has(vgId),
       get: (vgId) => this.#slots.get(vgId),
-      open: (config) => {
-        this.#slots.open(config);
+      open: (config, loadedMeta) => {
+        this.#slots.open(config, loadedMeta);
         this.#replication.armTimer([this.#slots.get(config.vgId)]);
         this.#replication.sendOutput();
       },
@@ -416,7 +417,7 @@ export class Engine {
     this.#followUp();
   }
 
-  #open(folder: string, config: VnodeConfig): Vnode {
+  #open(folder: string, config: VnodeConfig, loadedMeta: MetaLoader | undefined): Vnode {
     const { place } = this.#services;
     const services = {
       ...this.#services,
@@ -426,7 +427,7 @@ export class Engine {
       replication: this.#replication.services,
       onWake: () => this.#wake(config.vgId),
     };
-    const vnode = Vnode.open(services, folder, config);
+    const vnode = Vnode.open(services, folder, config, loadedMeta);
     const { account } = vnode;
     if (!this.#spaces.has(account.number))
       this.#spaces.set(account.number, this.#newSpace(account, folder));

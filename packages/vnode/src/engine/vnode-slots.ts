@@ -8,6 +8,7 @@ import {
   type VgId,
 } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
+import type { MetaLoader } from '../meta/meta-loader.ts';
 import type { Vnode } from '../vnode.ts';
 import type { VnodeDisks } from './vnode-disks.ts';
 import { CONFIG, readConfig, restoreConfig, vnodeFolder, writeConfig } from './vnode-folder.ts';
@@ -21,7 +22,7 @@ export interface SlotServices {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Opens the vnode in a folder, or throws. */
-  readonly open: (folder: string, config: VnodeConfig) => Vnode;
+  readonly open: (folder: string, config: VnodeConfig, loadedMeta?: MetaLoader) => Vnode;
   /** Called when an open vnode is removed or replaced. */
   readonly onRemoved: (vnode: Vnode) => void;
 }
@@ -54,12 +55,12 @@ export class VnodeSlots {
   }
 
   /** Opens a vnode. Returns the error, or undefined on success. */
-  open(config: VnodeConfig): unknown {
+  open(config: VnodeConfig, loadedMeta?: MetaLoader): unknown {
     const { disks, open } = this.#services;
     const { vgId } = config;
     try {
       const folder = vnodeFolder(disks.of(vgId), vgId);
-      this.#set(vgId, { vnode: open(folder, config), error: undefined });
+      this.#set(vgId, { vnode: open(folder, config, loadedMeta), error: undefined });
       return undefined;
     } catch (error) {
       if (!(error instanceof CorruptionError)) this.#retryLater();

@@ -7,6 +7,7 @@ import { CorruptionError, type FileSystem } from '@tdnode/common';
 import { votersAndStandby, inspectReplica } from '@tdnode/sync';
 import { Store, storeSummary, type StoreOptions } from '@tdnode/tsdb';
 import { lostLogError, lostManifestError } from '../integrity/lost-files.ts';
+import type { MetaLoader } from '../meta/meta-loader.ts';
 import { MetaStore } from '../meta/meta-store.ts';
 
 /** The two folders that hold a vnode's flushed state. */
@@ -43,13 +44,17 @@ export type FileOptions = Omit<StoreOptions, 'dir' | 'columnsOf'>;
 
 /**
  * Opens the metadata and the store. Throws CorruptionError or an I/O error, and then leaves nothing
- * open.
+ * open. See `MetaStoreOptions` for `loaded`.
  */
-export function openVnodeFiles(options: FileOptions, folder: string): VnodeFiles {
+export function openVnodeFiles(
+  options: FileOptions,
+  folder: string,
+  loaded?: MetaLoader,
+): VnodeFiles {
   const { fs } = options;
   let files: VnodeFiles;
   try {
-    files = openReal(options, folder);
+    files = openReal(options, folder, loaded);
   } catch (error) {
     if (!(error instanceof CorruptionError)) throw error;
     files = openPlaceholders(options, folder, error);
@@ -79,11 +84,15 @@ export function removeRebuiltMark(fs: FileSystem, folder: string, part: Part): v
   fs.syncFolder(`${folder}/${part}`);
 }
 
-function openReal(options: FileOptions, folder: string): VnodeFiles {
+function openReal(
+  options: FileOptions,
+  folder: string,
+  loaded: MetaLoader | undefined,
+): VnodeFiles {
   const { fs, clock, logger } = options;
   if (fs.exists(`${folder}/${PLACEHOLDERS}`)) fs.removeFolder(`${folder}/${PLACEHOLDERS}`);
   refuseRebuilt(fs, folder, 'meta');
-  const metaStore = MetaStore.open(fs, `${folder}/meta`, { clock, logger });
+  const metaStore = MetaStore.open(fs, `${folder}/meta`, { clock, logger, loaded });
   let store: Store | undefined;
   try {
     const columnsOf: StoreOptions['columnsOf'] = (tid) => metaStore.meta.columnsOf(tid);

@@ -25,7 +25,8 @@ import { FIRST_INTERNAL_TYPE, createEmptyLog, recordsIn } from '@tdnode/wal';
 import { viewOf, type ReadView } from '../digest/read-views.ts';
 import { DigestScan } from '../digest/run-digest.ts';
 import type { FileOptions } from '../heal/open-files.ts';
-import { MetaStore } from '../meta/meta-store.ts';
+import type { MetaLoader } from '../meta/meta-loader.ts';
+import { MetaStore, loadMeta } from '../meta/meta-store.ts';
 import type { Meta } from '../meta/meta.ts';
 import { RecordType } from '../record-type.ts';
 import { replayWrite, type ReplayTarget } from '../replay-record.ts';
@@ -33,7 +34,7 @@ import { applyRetention, decodeRetention } from '../retention/retention-record.t
 import { VNODE_FOLDERS } from '../vnode.ts';
 import { requireReadable, segmentFormatOf } from '../segment-format.ts';
 import { MovingTables } from './moving-tables.ts';
-import { selectTables } from './select-tables.ts';
+import { STEP_TABLES, selectTables, type Selection } from './select-tables.ts';
 
 /** The memtable is flushed at this size, depending on whether the dnode has spare memory. */
 const MEMTABLE_BYTES = { spare: 16 * 1024 * 1024, tight: 2 * 1024 * 1024 } as const;
@@ -85,6 +86,7 @@ export class Seed {
   #files: OpenSeed | undefined;
   #digesting: Digesting | undefined;
   readonly #pieces: SeedPiece[] = [];
+  #isDiscarded = false;
 
   /** Clears `folder`. */
   constructor(services: SeedServices, folder: string, start: SeedStart) {
@@ -169,7 +171,7 @@ export class Seed {
   async digest(selection: SeedSelection): Promise<SeedDigest> {
     const { clock, pause } = this.#services;
     const files = await this.#open();
-    const { scan, steps } = (this.#digesting ??= startDigest(files, selection, this.#pieces));
+    const { scan, steps } = (this.#digesting ??= await this.#startDigest(files, selection));
     let isComplete = false;
     for (const end = clock.monotonic() + DIGEST_CALL_MS; !isComplete && clock.monotonic() < end;) {
       await pause();
@@ -184,6 +186,31 @@ export class Seed {
     return { digest, expiredRows: scan.expiredRows, isComplete };
   }
 
+  async #startDigest(files: OpenSeed, selection: SeedSelection): Promise<Digesting> {
+    const wanted = { ...selection, pieces: this.#pieces };
+    const { meta } = await this.#inSlices(selectTables(files.meta, wanted, undefined));
+    const view = viewOf(meta, files.store);
+    const scan = new DigestScan(view, new Map(selection.keptFrom));
+    return { view, scan, steps: scan.run() };
+  }
+
+  /** Runs steps over all tables in time slices. */
+  async #inSlices<T>(steps: Generator<void, T | undefined>): Promise<T> {
+    const { clock, pause } = this.#services;
+    try {
+      let sliceEnd = clock.monotonic() + SLICE_MS;
+      for (let step = steps.next(); ; step = steps.next()) {
+        if (step.done === true) return step.value as T;
+        if (clock.monotonic() < sliceEnd) continue;
+        await pause();
+        assert(!this.#isDiscarded, 'the seed must not be discarded during a pass over its tables');
+        sliceEnd = clock.monotonic() + SLICE_MS;
+      }
+    } finally {
+      steps.return(undefined);
+    }
+  }
+
   #endDigest(): void {
     this.#digesting?.steps.return(undefined);
     this.#digesting?.view.store.close();
@@ -192,36 +219,34 @@ export class Seed {
 
   /**
    * Drops all tables that are neither in `catalog` nor in a piece of `extend`.
-   * Then flushes, syncs and closes the files, and creates an empty WAL.
+   * Then flushes, syncs and closes the files, and creates an empty WAL. `loadedMeta` lets the
+   * vnode open without a long pause.
    */
-  async finish(end: SeedEnd): Promise<FinishedSeed> {
+  async finish(end: SeedEnd): Promise<FinishedSeed & { readonly loadedMeta: MetaLoader }> {
     const { fs } = this.#services;
     const files = await this.#open();
     const split = end.isReleased ? end.config.vgId : undefined;
-    const chosen = selectTables(files.meta, { ...end, pieces: this.#pieces }, split);
+    const wanted = { ...end, pieces: this.#pieces };
+    const chosen = await this.#inSlices(selectTables(files.meta, wanted, split));
     const version = (files.version = Math.max(files.version, files.metaStore.version) + 1);
-    const { tables } = chosen.meta;
-    for (let tid = 1; tid < files.meta.tables.end; tid++)
-      assert(!tables.has(tid) || files.isCopied(tid), 'a seed keeps only tables whose rows it has');
-    files.store.dropTables(
-      version,
-      chosen.droppedTids.filter((tid) => files.isCopied(tid)),
-    );
+    await this.#inSlices(dropUnselected(files, chosen, version));
     await this.#flush(files);
     // The checkpoint has some of these tables, and is written before it replaces them.
     this.#space.spend(files.metaStore.sizeBytes);
+    await this.#inSlices(files.metaStore.replaceAndClose(chosen.meta, version));
     this.#files = undefined;
     this.#account.close();
     files.store.close();
-    files.metaStore.replaceAndClose(chosen.meta, version);
     this.#space.release();
     createEmptyLog(fs, `${this.folder}/wal`, version);
     for (const name of VNODE_FOLDERS) fs.syncFolder(`${this.folder}/${name}`);
-    return { version, missing: new Uint8Array(Float64Array.from(chosen.missing).buffer) };
+    const missing = new Uint8Array(Float64Array.from(chosen.missing).buffer);
+    return { version, missing, loadedMeta: await this.#loadMeta() };
   }
 
   /** Closes and removes everything. */
   discard(): void {
+    this.#isDiscarded = true;
     this.#endDigest();
     this.#account.close();
     this.#space.release();
@@ -236,7 +261,12 @@ export class Seed {
     await Promise.all(this.#syncs);
     if (this.#syncError !== undefined) throw this.#syncError;
     assert(this.#writing === undefined, 'the last file must be complete');
-    return (this.#files ??= new OpenSeed(this.#services, this.folder, this.#start));
+    this.#files ??= new OpenSeed(this.#services, this.folder, this.#start, await this.#loadMeta());
+    return this.#files;
+  }
+
+  #loadMeta(): Promise<MetaLoader> {
+    return this.#inSlices(loadMeta(this.#services.fs, `${this.folder}/meta`, this.#services));
   }
 
   async #flush(files: OpenSeed): Promise<void> {
@@ -267,15 +297,29 @@ export class Seed {
   }
 }
 
-function startDigest(
+function* dropUnselected(
   files: OpenSeed,
-  selection: SeedSelection,
-  pieces: readonly SeedPiece[],
-): Digesting {
-  const { meta } = selectTables(files.meta, { ...selection, pieces }, undefined);
-  const view = viewOf(meta, files.store);
-  const scan = new DigestScan(view, new Map(selection.keptFrom));
-  return { view, scan, steps: scan.run() };
+  { meta, droppedTids }: Selection,
+  version: number,
+): Generator<void, void> {
+  for (let tid = 1; tid < files.meta.tables.end; tid++) {
+    assert(
+      !meta.tables.has(tid) || files.isCopied(tid),
+      'a seed keeps only tables whose rows it has',
+    );
+    if (tid % STEP_TABLES === 0) yield;
+  }
+  let from = 0;
+  // The store records the version even if nothing is dropped.
+  do {
+    const some = droppedTids.slice(from, from + STEP_TABLES);
+    files.store.dropTables(
+      version,
+      some.filter((tid) => files.isCopied(tid)),
+    );
+    from += STEP_TABLES;
+    yield;
+  } while (from < droppedTids.length);
 }
 
 /** Copies bytes that are only part of their buffer, because payloads must be 8-byte aligned. */
@@ -300,10 +344,15 @@ class OpenSeed implements ReplayTarget {
   version: number;
   readonly #moving: MovingTables | undefined;
 
-  constructor(services: SeedServices, folder: string, { options, movingUids }: SeedStart) {
+  constructor(
+    services: SeedServices,
+    folder: string,
+    { options, movingUids }: SeedStart,
+    loaded: MetaLoader,
+  ) {
     const { fs, clock, logger } = services;
     this.#moving = movingUids && new MovingTables(movingUids);
-    this.metaStore = MetaStore.open(fs, `${folder}/meta`, { clock, logger });
+    this.metaStore = MetaStore.open(fs, `${folder}/meta`, { clock, logger, loaded });
     try {
       const columnsOf = (tid: number): ReturnType<Meta['columnsOf']> => this.meta.columnsOf(tid);
       const segmentFormat = (): SegmentFormat => segmentFormatOf(services);

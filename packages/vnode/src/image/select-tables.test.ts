@@ -3,7 +3,12 @@ import { encodeChanges, type Change } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { A, B, METERS, creationOf } from '../../test/sole-vnode.ts';
 import { Meta, NO_EXPIRY } from '../meta/meta.ts';
-import { selectTables } from './select-tables.ts';
+import { selectTables as selectInSteps, type Selection } from './select-tables.ts';
+
+function selectTables(...args: Parameters<typeof selectInSteps>): Selection {
+  const steps = selectInSteps(...args);
+  for (let step = steps.next(); ; step = steps.next()) if (step.done === true) return step.value;
+}
 
 function tableWith(valueType: SqlType): Change[] {
   const columns = [SqlType.TIMESTAMP, valueType].map((type, i) => ({

@@ -5,17 +5,24 @@
 import {
   ErrorCode,
   TaosError,
+  exactText,
   invalidOperation,
   typeName,
   isStateTableName,
   sourceUidOf,
 } from '@tdnode/common';
-import { decodeChanges, type SeedEnd, type SeedPiece } from '@tdnode/contracts';
+import {
+  EncodedTables,
+  decodeChanges,
+  type Change,
+  type SchemaExpiry,
+  type SeedEnd,
+  type SeedPiece,
+} from '@tdnode/contracts';
 import { Meta, NO_EXPIRY, type MetaSchema } from '../meta/meta.ts';
+import { TableMap } from '../meta/table-map.ts';
 import { encodeTags } from '../meta/tag-codec.ts';
 import { findWidenedColumn } from '../meta/widened-column.ts';
-
-const encoder = new TextEncoder();
 
 /** The result of `selectTables`. */
 export interface Selection {
@@ -34,72 +41,121 @@ interface WantedTables extends Pick<SeedEnd, 'catalog' | 'uidShift' | 'uidPairs'
   readonly pieces?: readonly SeedPiece[];
 }
 
-interface KeptTable {
-  readonly schema: MetaSchema;
-  readonly uid: number;
-  readonly name: string;
-}
+/** The tables that are handled between two yields. */
+export const STEP_TABLES = 1024;
+const NO_TAGS = new Uint8Array(0);
 
 /**
- * Selects the wanted tables from an image. For a split, `split` is the new vgroup's id, and this
- * throws unless the image marks each wanted table as moved to that vgroup; otherwise the old vgroup
- * might still accept writes to the table.
+ * Selects the wanted tables from an image, and yields between short steps. For a split, `split` is
+ * the new vgroup's id, and this throws unless the image marks each wanted table as moved to that
+ * vgroup; otherwise the old vgroup might still accept writes to the table.
  */
-export function selectTables(
+export function* selectTables(
   image: Meta,
   wanted: WantedTables,
   split: number | undefined,
-): Selection {
+): Generator<void, Selection> {
   const meta = new Meta();
-  const kept = new Map<number, KeptTable>();
-  const absent: KeptTable[] = [];
-  const { uidShift, pieces = [] } = wanted;
-  const imageUids = new Map<number, number>();
-  for (const { uidPairs } of [...pieces, wanted]) {
-    const pairs = new Float64Array(new Uint8Array(uidPairs ?? []).buffer);
-    for (let at = 0; at < pairs.length; at += 2) imageUids.set(pairs[at]!, pairs[at + 1]!);
-  }
-  const changes = [...pieces, wanted].flatMap(({ catalog }) => decodeChanges(catalog));
-  for (const change of changes) {
-    if (change.kind === 'putSchema' || change.kind === 'keepColumns') meta.apply(change);
-    if (change.kind !== 'createTables') continue;
-    const schema = meta.schema(change.schemaUid)!;
-    for (const { uid, name } of change.tables) {
-      const tid = image.tables.find(imageUids.get(uid) ?? uid - uidShift);
-      if (split !== undefined && (tid === 0 || image.marks.moved.get(uid) !== split))
-        throw new TaosError(ErrorCode.VND_APP_ERROR, undefined, {
-          detail: `the old vgroup has not released table ${name}`,
-        });
-      if (tid === 0) absent.push({ schema, uid, name });
-      else kept.set(tid, { schema, uid, name });
-    }
-  }
+  const { listed, listedOf, absent, hasKeptColumns } = yield* listTables(
+    image,
+    wanted,
+    split,
+    meta,
+  );
   meta.tracksRemovals = image.tracksRemovals;
   // The new vgroup of a split inherits the mnode's tag set, which needs the guard.
   meta.tagGuard.isOn = split !== undefined && image.tagGuard.isOn;
   // An mnode of release 0.5.0 leaves the kept columns of a split to the image.
-  const inheritsKept = split !== undefined && !changes.some(({ kind }) => kind === 'keepColumns');
-  for (const [tid, { schema }] of kept) {
-    const copied = image.schemaOf(tid)!;
-    requireWideEnough(schema, copied);
-    if (inheritsKept) schema.keptColumns = copied.keptColumns;
-    // Restored rows get a new grace period, in which `keep` can be raised.
-    const { removedBefore } = copied.expiry;
-    if (split !== undefined) schema.expiry = copied.expiry;
-    else if (removedBefore > -Infinity) schema.expiry = { ...NO_EXPIRY, removedBefore };
-  }
+  const inheritsKept = split !== undefined && !hasKeptColumns;
+  const schemas = new Map(Array.from(meta.schemas(), (schema) => [schema.number, schema]));
   const droppedTids: number[] = [];
   for (let tid = 1; tid < image.tables.end; tid++) {
-    const table = kept.get(tid);
-    if (table === undefined) droppedTids.push(tid);
-    else add(meta, table, stateTags(table) ?? image.tables.tags(tid), tid);
+    if (tid % STEP_TABLES === 0) yield;
+    const entry = listedOf[tid]!;
+    if (entry === 0) {
+      droppedTids.push(tid);
+      continue;
+    }
+    const schema = schemas.get(listed.schema(entry))!;
+    if (schema.tids.size === 0) {
+      const copied = image.schemaOf(tid)!;
+      requireWideEnough(schema, copied);
+      if (inheritsKept) schema.keptColumns = copied.keptColumns;
+      schema.expiry = split === undefined ? restoredExpiry(copied) : copied.expiry;
+    }
+    const name = listed.name(entry);
+    const tags = stateTags(schema, name) ?? image.tables.tags(tid);
+    meta.restoreTable(schema, { uid: listed.uid(entry), name, tags }, tid);
   }
   meta.tables.skipTo(image.tables.end);
-  for (const { schema, uid, name } of absent)
-    if (!schema.isSupertable)
-      meta.apply({ kind: 'createTables', schemaUid: uid, tables: [{ uid, name, tags: [] }] });
-  const missing = absent.flatMap(({ schema, uid }) => (schema.isSupertable ? [uid] : []));
+  const missing: number[] = [];
+  for (const entry of absent) {
+    const schema = schemas.get(listed.schema(entry))!;
+    const uid = listed.uid(entry);
+    if (schema.isSupertable) missing.push(uid);
+    else meta.restoreTable(schema, { uid, name: listed.name(entry), tags: encodeTags([], []) });
+  }
   return { meta, droppedTids, missing };
+}
+
+/** The wanted tables, without an object for each. */
+interface Listing {
+  /** Their uids, schemas and names. An entry is a tid of this map. */
+  readonly listed: TableMap;
+  /** By the image's tid: its entry, or 0 if it is not wanted. */
+  readonly listedOf: Uint32Array;
+  /** The entries that the image lacks. */
+  readonly absent: readonly number[];
+  readonly hasKeptColumns: boolean;
+}
+
+/** Finds the wanted tables in the image, and adds their schemas to `meta`. */
+function* listTables(
+  image: Meta,
+  wanted: WantedTables,
+  split: number | undefined,
+  meta: Meta,
+): Generator<void, Listing> {
+  const pieces = [...(wanted.pieces ?? []), wanted];
+  const imageUids = new Map<number, number>();
+  for (const { uidPairs } of pieces) {
+    const pairs = new Float64Array(new Uint8Array(uidPairs ?? []).buffer);
+    for (let at = 0; at < pairs.length; at += 2) imageUids.set(pairs[at]!, pairs[at + 1]!);
+    yield;
+  }
+  const listed = new TableMap();
+  const listedOf = new Uint32Array(image.tables.end);
+  const absent: number[] = [];
+  let hasKeptColumns = false;
+  for (const change of changesOf(pieces)) {
+    hasKeptColumns ||= change.kind === 'keepColumns';
+    if (change.kind === 'putSchema' || change.kind === 'keepColumns') meta.apply(change);
+    if (change.kind !== 'createTables') continue;
+    const { number } = meta.schema(change.schemaUid)!;
+    for (const table = EncodedTables.of(change.tables).rows(); table.next();) {
+      const { uid, name } = table;
+      const tid = image.tables.find(imageUids.get(uid) ?? uid - wanted.uidShift);
+      if (split !== undefined && (tid === 0 || image.marks.moved.get(uid) !== split))
+        throw new TaosError(ErrorCode.VND_APP_ERROR, undefined, {
+          detail: `the old vgroup has not released table ${exactText(name)}`,
+        });
+      const entry = listed.add({ uid, name, tags: NO_TAGS }, number);
+      if (tid === 0) absent.push(entry);
+      else listedOf[tid] = entry;
+      if (entry % STEP_TABLES === 0) yield;
+    }
+  }
+  return { listed, listedOf, absent, hasKeptColumns };
+}
+
+/** Decodes each piece only when it is reached. */
+function* changesOf(pieces: readonly Pick<SeedPiece, 'catalog'>[]): Generator<Change> {
+  for (const { catalog } of pieces) yield* decodeChanges(catalog);
+}
+
+/** Restored rows get a new grace period, in which `keep` can be raised. */
+function restoredExpiry({ expiry: { removedBefore } }: MetaSchema): SchemaExpiry {
+  return removedBefore > -Infinity ? { ...NO_EXPIRY, removedBefore } : NO_EXPIRY;
 }
 
 /** A vgroup whose clock was behind the mnode's may have a widening that the restored catalog lacks. */
@@ -113,11 +169,7 @@ function requireWideEnough(wanted: MetaSchema, copied: MetaSchema): void {
 }
 
 /** A state table's tag is the uid of its source table. A restore changes that, and puts the new one in the name. */
-function stateTags({ schema, name }: KeptTable): Uint8Array | undefined {
-  if (!isStateTableName(name)) return undefined;
-  return encodeTags([schema.schema.tags[0]!.colId], [sourceUidOf(name)]);
-}
-
-function add(meta: Meta, { schema, uid, name }: KeptTable, tags: Uint8Array, tid: number): void {
-  meta.restoreTable(schema, { uid, name: encoder.encode(name), tags, tid });
+function stateTags(schema: MetaSchema, name: Uint8Array): Uint8Array | undefined {
+  if (!isStateTableName(schema.name)) return undefined;
+  return encodeTags([schema.schema.tags[0]!.colId], [sourceUidOf(exactText(name))]);
 }

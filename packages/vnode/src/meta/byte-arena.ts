@@ -1,7 +1,7 @@
 /**
- * From this length on, `Uint8Array.set` copies faster than a loop. Most names and tags are shorter.
+ * From this length on, a view and `set` copy faster than a loop. Most names and tags are shorter.
  */
-const LONG = 64;
+const LONG = 96;
 /** The arena grows by chunks, so that it never holds two copies of many values. A value is smaller. */
 const CHUNK_BITS = 21;
 const CHUNK_BYTES = 1 << CHUNK_BITS;
@@ -26,16 +26,23 @@ export class ByteArena {
     return this.#chunks[0]!.length + (this.#chunks.length - 1) * CHUNK_BYTES;
   }
 
-  /** Stores a value; returns its offset. */
-  add(value: Uint8Array): number {
-    this.#reserve(value.length);
+  /** Stores the value `source[from, to)`; returns its offset. */
+  add(source: Uint8Array, from = 0, to = source.length): number {
+    const length = to - from;
+    this.#reserve(length);
     const at = this.#end;
     const bytes = this.chunk(at);
-    const from = startInChunk(at);
-    if (value.length >= LONG) bytes.set(value, from);
-    else for (let i = 0; i < value.length; i++) bytes[from + i] = value[i]!;
-    this.#end += value.length;
+    const start = startInChunk(at);
+    if (length >= LONG) bytes.set(source.subarray(from, to), start);
+    else for (let i = 0; i < length; i++) bytes[start + i] = source[from + i]!;
+    this.#end += length;
     return at;
+  }
+
+  /** Stores a value of another arena; returns its offset here. */
+  addFrom(other: ByteArena, at: number, length: number): number {
+    const from = startInChunk(at);
+    return this.add(other.chunk(at), from, from + length);
   }
 
   #reserve(length: number): void {

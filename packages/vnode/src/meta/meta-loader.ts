@@ -38,6 +38,12 @@ export class MetaLoader {
 
   /** Applies the next record. Throws CorruptionError. */
   add(record: LogRecord): void {
+    const steps = this.addInSteps(record);
+    while (steps.next().done !== true);
+  }
+
+  /** Like `add`, but yields after each piece and each change. */
+  *addInSteps(record: LogRecord): Generator<void, void> {
     const isFirst = !this.#hasSeenRecord;
     this.#hasSeenRecord = true;
     if (record.type === MetaRecord.changes) {
@@ -45,26 +51,27 @@ export class MetaLoader {
         throw new CorruptionError(this.#folder, 0, 'the checkpoint is missing');
       this.#pieces = [];
       this.changesBytes += record.payload.length;
-      this.#addChanges(record.payload);
+      yield* this.#addChanges(record.payload);
       return;
     }
     if (this.#pieces.length > 0 && isNewCheckpoint(this.#pieces[0]!, record)) this.#pieces = [];
     this.#pieces.push(record);
-    if (record.type === MetaRecord.lastPiece) this.#addCheckpoint();
+    if (record.type === MetaRecord.lastPiece) yield* this.#addCheckpoint();
   }
 
-  #addCheckpoint(): void {
+  *#addCheckpoint(): Generator<void, void> {
     this.meta = new Meta();
     this.changesBytes = 0;
     this.checkpointBytes = 0;
     for (const { payload } of this.#pieces) {
       this.checkpointBytes += payload.length;
       this.version = this.#addPiece(payload);
+      yield;
     }
     this.#pieces = [];
   }
 
-  #addChanges(payload: Uint8Array): void {
+  *#addChanges(payload: Uint8Array): Generator<void, void> {
     const reader = new ByteReader(payload);
     while (reader.remaining > 0 && reader.error === undefined) {
       this.version = reader.f64();
@@ -76,6 +83,7 @@ export class MetaLoader {
       for (const one of changes) {
         if (one.kind === 'deleteRows') this.deletes.push({ version: this.version, change: one });
       }
+      yield;
     }
     // If the version went back, the later versions were lost in a power failure and will be
     // reassigned, so forget their deletes.
@@ -103,12 +111,18 @@ export class MetaLoader {
       const tid = reader.u32();
       const uid = reader.f64();
       const schema = meta.schema(reader.f64());
-      const name = reader.bytes(reader.varint());
-      const tags = reader.bytes(reader.varint());
+      const nameFrom = skipBytes(reader);
+      const nameTo = reader.offset;
+      const tagsFrom = skipBytes(reader);
+      const tagsTo = reader.offset;
       this.#check(reader);
       if (schema === undefined)
         throw new CorruptionError(this.#folder, reader.offset, `table ${uid} without a schema`);
-      meta.restoreTable(schema, { uid, name, tags, tid });
+      meta.restoreTable(
+        schema,
+        { uid, name: payload, nameFrom, nameTo, tags: payload, tagsFrom, tagsTo },
+        tid,
+      );
     }
     if (reader.remaining > 0) meta.lastChange = reader.f64();
     if (reader.remaining > 0) meta.marks.read(reader);
@@ -124,6 +138,14 @@ export class MetaLoader {
     if (reader.error !== undefined)
       throw new CorruptionError(this.#folder, reader.offset, `meta: ${reader.error}`);
   }
+}
+
+/** Moves past a length and that many bytes, and returns where those begin. */
+function skipBytes(reader: ByteReader): number {
+  const length = reader.varint();
+  const from = reader.offset;
+  reader.skip(length);
+  return from;
 }
 
 /**

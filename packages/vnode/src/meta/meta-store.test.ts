@@ -289,3 +289,51 @@ test('a meta log that is shorter after a failed sync rejects further saves', () 
   store.close();
   assertNothingOpen(disk);
 });
+
+const LARGE_UID = 1000;
+
+/** A store that has just begun a checkpoint of 6 MB, at version 2. */
+function beginLargeCheckpoint(fs: FileSystem): MetaStore {
+  const store = open(fs);
+  store.apply(1, createMeters([1]));
+  const tables = Array.from({ length: 600 }, (_, i) => ({
+    uid: LARGE_UID + i,
+    name: `t${i}`,
+    tags: [new Uint8Array(10_000).fill(i)],
+  }));
+  store.apply(2, encodeChanges([{ kind: 'createTables', schemaUid: METERS, tables }]));
+  store.save(2);
+  expect(store.isCheckpointing).toBe(true);
+  return store;
+}
+
+const namesOf = ({ meta }: MetaStore): string[] =>
+  [...meta.schema(METERS)!.tids].filter((tid) => meta.tables.has(tid)).map((tid) => meta.name(tid));
+
+test('a large checkpoint is written in slices, and has no change from after its start', () => {
+  const fs = newDisk();
+  const store = beginLargeCheckpoint(fs);
+  const before = namesOf(store);
+  store.apply(3, drop(...Array.from({ length: 500 }, (_, i) => LARGE_UID + 100 + i)));
+  store.apply(4, encodeChanges([{ kind: 'hide', isComplete: false, uids: [LARGE_UID] }]));
+  let slices = 1;
+  while (store.runSlice(0)) slices++;
+  store.close();
+  const reopened = open(fs);
+  expect([slices > 1, reopened.version, reopened.meta.marks.isEmpty]).toEqual([true, 2, true]);
+  expect(namesOf(reopened)).toEqual(before);
+  expect(fs.list('/meta')).toEqual(['0000000000000002.log']);
+});
+
+test.each(['save', 'close'] as const)('a %s during a checkpoint loses no table', (call) => {
+  const fs = newDisk();
+  const store = beginLargeCheckpoint(fs);
+  if (call === 'save') {
+    store.apply(3, drop(LARGE_UID));
+    store.save(3);
+  }
+  store.close();
+  assertNothingOpen(fs);
+  expect(fs.list('/meta')).toHaveLength(1);
+  expect(namesOf(open(fs))).toEqual(namesOf(store));
+});

@@ -7,7 +7,7 @@ import {
   type FileSystem,
   type Logger,
 } from '@tdnode/common';
-import { decodeChanges, encodeChanges, schemaShape, uidList, type Change } from '@tdnode/contracts';
+import { decodeChanges } from '@tdnode/contracts';
 import {
   Log,
   RECORD_HEADER_BYTES,
@@ -15,17 +15,21 @@ import {
   checkLog,
   recordBytes,
   type LogOptions,
-  type NewRecord,
+  type LogRecord,
 } from '@tdnode/wal';
+import { checkpointPieces } from './meta-checkpoint.ts';
 import { MetaLoader, MetaRecord } from './meta-loader.ts';
-import { NO_EXPIRY, type Meta } from './meta.ts';
+import type { Meta } from './meta.ts';
 
-/** Approximate size of one piece (log record) of a checkpoint. */
-const PIECE_BYTES = 1024 * 1024;
+/** A checkpoint of fewer pieces than this takes a few milliseconds, and is written by `save` itself. */
+const PIECES_AT_ONCE = 4;
+
 /** Options of `MetaStore.open`. */
 export interface MetaStoreOptions extends Pick<LogOptions, 'clock' | 'logger'> {
   /** Minimum bytes of changes before a new checkpoint is written. Default: 4 MiB. */
   readonly changesBytesMin?: number;
+  /** The result of `loadMeta`, if the folder has not changed since. */
+  readonly loaded?: MetaLoader | undefined;
 }
 
 const CHANGES_BYTES_MIN = 4 * 1024 * 1024;
@@ -46,13 +50,13 @@ interface PendingChange {
  *
  * Each flush appends the changes since the previous one. When the changes outgrow the checkpoint, a
  * new checkpoint atomically replaces everything; if that fails, changes are still appended and the
- * checkpoint is retried later. The vnode's WAL may be truncated only up to `version`.
+ * checkpoint is retried later. A large checkpoint is written in time slices. The vnode's WAL may be truncated only up to `version`.
  */
 export class MetaStore {
   readonly meta: Meta;
   readonly #fs: FileSystem;
   readonly #folder: string;
-  readonly #options: MetaStoreOptions;
+  readonly #options: Pick<LogOptions, 'clock' | 'logger'>;
   #log: Log;
   /**
    * Number of the last record of the meta log that is known to be synced. The meta log numbers its
@@ -67,6 +71,8 @@ export class MetaStore {
   #changesBytes = 0;
   /** A new checkpoint is due when the changes exceed this size. */
   #changesBytesMax: number;
+  /** The remaining steps of a running checkpoint. Nothing may be appended to the log meanwhile. */
+  #checkpoint: Generator<void, void> | undefined;
 
   /** Opens an existing folder and loads it. Throws CorruptionError. */
   static open(fs: FileSystem, folder: string, options: MetaStoreOptions): MetaStore {
@@ -77,23 +83,17 @@ export class MetaStore {
     this.#changesBytesMin = options.changesBytesMin ?? CHANGES_BYTES_MIN;
     this.#fs = fs;
     this.#folder = folder;
-    this.#options = options;
+    this.#options = { clock: options.clock, logger: options.logger };
     this.#logger = options.logger;
     for (const name of fs.list(folder))
       if (name.endsWith(UNFINISHED_SUFFIX)) fs.unlink(`${folder}/${name}`);
-    this.#log = this.#openLog();
+    this.#log = openMetaLog(fs, folder, options);
     this.#lastSyncedRecord = this.#log.lastVersion;
-    const loader = this.#load(folder);
+    const loader = options.loaded ?? this.#load(folder);
     this.meta = loader.meta;
     this.#version = loader.version;
     this.#changesBytes = loader.changesBytes;
     this.#changesBytesMax = Math.max(this.#changesBytesMin, loader.checkpointBytes);
-  }
-
-  #openLog(): Log {
-    const { clock, logger } = this.#options;
-    const flushedVersion = versionBeforeMetaLog(this.#fs, this.#folder);
-    return Log.open(this.#fs, this.#folder, { clock, logger, flushedVersion });
   }
 
   /**
@@ -108,7 +108,7 @@ export class MetaStore {
     for (const name of fs.list(folder))
       if (name.endsWith('.log'))
         replaceFile(fs, `${folder}/${name}`, fs.readFile(`${folder}/${name}`));
-    const log = this.#openLog();
+    const log = openMetaLog(fs, folder, this.#options);
     try {
       if (log.lastVersion < this.#lastSyncedRecord)
         throw new CorruptionError(folder, 0, 'saved table changes are missing');
@@ -169,15 +169,43 @@ export class MetaStore {
     this.#version = version;
     // A checkpoint covers all applied changes, so none above `version` may be pending.
     if (this.#changesBytes <= this.#changesBytesMax || this.#pending.length > 0) return;
+    this.#checkpoint = this.#checkpointSteps(version);
+    for (let piece = 0; piece < PIECES_AT_ONCE && this.isCheckpointing; piece++)
+      this.#stepCheckpoint();
+  }
+
+  /** Whether `runSlice` has a checkpoint to finish. A `save` would first write all the rest of it. */
+  get isCheckpointing(): boolean {
+    return this.#checkpoint !== undefined;
+  }
+
+  /** Continues a checkpoint until the monotonic `deadline`. Returns whether more is left. */
+  runSlice(deadline: number): boolean {
+    while (this.isCheckpointing) {
+      this.#stepCheckpoint();
+      if (this.#options.clock.monotonic() >= deadline) break;
+    }
+    return this.isCheckpointing;
+  }
+
+  #stepCheckpoint(): void {
     try {
-      this.#writeCheckpoint(version);
+      if (this.#checkpoint!.next().done === true) this.#checkpoint = undefined;
     } catch (error) {
+      // The log still has all changes.
+      this.#checkpoint = undefined;
       this.#changesBytesMax = this.#changesBytes + this.#changesBytesMin;
       this.#logger.warn(
         'VND',
         `checkpoint of tables and tags failed, will retry: ${errorMessageOf(error)}`,
       );
     }
+  }
+
+  #abandonCheckpoint(): void {
+    const steps = this.#checkpoint;
+    this.#checkpoint = undefined;
+    steps?.return();
   }
 
   /**
@@ -227,10 +255,11 @@ export class MetaStore {
     this.#version = version;
   }
 
-  /** Replaces the folder's content with `meta` as of `version`, and closes it. */
-  replaceAndClose(meta: Meta, version: number): void {
+  /** Replaces the folder's content with `meta` as of `version`, in steps, and closes it. */
+  *replaceAndClose(meta: Meta, version: number): Generator<void, void> {
     try {
-      this.#log.replaceBy(checkpointPieces(meta, version));
+      this.#abandonCheckpoint();
+      yield* this.#log.replaceBy(checkpointPieces(meta, version));
     } finally {
       this.close();
     }
@@ -266,7 +295,11 @@ export class MetaStore {
   }
 
   close(): void {
-    this.#log.close();
+    try {
+      this.#abandonCheckpoint();
+    } finally {
+      this.#log.close();
+    }
   }
 
   /**
@@ -274,6 +307,7 @@ export class MetaStore {
    * version.
    */
   #writeChanges(upTo: number): void {
+    this.runSlice(Infinity);
     if (this.#log.failure !== undefined) this.#renewLog();
     const changes = this.#pending.filter(({ version }) => version <= upTo);
     changes.push({ version: upTo, payload: NO_CHANGE });
@@ -298,11 +332,44 @@ export class MetaStore {
   }
 
   #writeCheckpoint(version: number): void {
-    const bytes = this.#log.replaceBy(checkpointPieces(this.meta, version));
+    this.#abandonCheckpoint();
+    const steps = this.#checkpointSteps(version);
+    while (steps.next().done !== true);
+  }
+
+  *#checkpointSteps(version: number): Generator<void, void> {
+    yield* this.#log.replaceBy(checkpointPieces(this.meta, version));
     this.#lastSyncedRecord = this.#log.lastVersion;
-    this.#changesBytesMax = Math.max(this.#changesBytesMin, bytes);
+    this.#changesBytesMax = Math.max(this.#changesBytesMin, this.#log.sizeBytes);
     this.#changesBytes = 0;
   }
+}
+
+/**
+ * Does most of the work of `MetaStore.open` in short steps, for an engine that serves other vnodes
+ * meanwhile. Throws CorruptionError.
+ */
+export function* loadMeta(
+  fs: FileSystem,
+  folder: string,
+  options: MetaStoreOptions,
+): Generator<void, MetaLoader> {
+  const records: LogRecord[] = [];
+  const log = openMetaLog(fs, folder, options);
+  try {
+    yield;
+    log.read(0, (record) => records.push(record));
+  } finally {
+    log.close();
+  }
+  const loader = new MetaLoader(folder);
+  for (const record of records) yield* loader.addInSteps(record);
+  return loader;
+}
+
+function openMetaLog(fs: FileSystem, folder: string, { clock, logger }: MetaStoreOptions): Log {
+  const flushedVersion = versionBeforeMetaLog(fs, folder);
+  return Log.open(fs, folder, { clock, logger, flushedVersion });
 }
 
 /**
@@ -312,85 +379,4 @@ export class MetaStore {
 export function versionBeforeMetaLog(fs: FileSystem, folder: string): number {
   const first = fs.list(folder).find((name) => name.endsWith('.log'));
   return first === undefined ? 0 : Number(first.slice(0, -4)) - 1;
-}
-
-/**
- * Encodes `meta` as pieces, each valid until the next, with:
- * - the WAL version and `tables.end`;
- * - the schemas (first piece only);
- * - some tables;
- * - `lastChange`, the sequence number of the last change from the mnode, omitted if it is 0 and no
- *   marks follow;
- * - the `TableMarks`, if used (last piece only): which tables are hidden (dropped but restorable),
- *   and which a split has moved to another vgroup;
- * - the `ChangeSenders`, if there are any (last piece only, and then always after marks);
- * - the sealed tables, if there are any (likewise, after senders);
- * - the changes that restore what is recorded about expired rows, kept columns and the tag guard, if any
- *   (likewise, after those).
- */
-function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, void> {
-  const { tables } = meta;
-  const schemas = [...meta.schemas()];
-  const body = new ByteWriter(1024);
-  const header = new ByteWriter(1024);
-  let tid = 1;
-  do {
-    header.reset();
-    header.f64(version);
-    header.u32(tables.end);
-    header.varint(tid === 1 ? schemas.length : 0);
-    if (tid === 1) {
-      for (const { uid, name, isSupertable, schema } of schemas) {
-        header.f64(uid);
-        header.string(name);
-        header.u8(isSupertable ? 1 : 0);
-        schemaShape.write(header, schema, 0);
-      }
-    }
-    body.reset();
-    let count = 0;
-    for (; tid < tables.end && body.length < PIECE_BYTES; tid++) {
-      if (!tables.has(tid)) continue;
-      count++;
-      writeTable(body, meta, tid);
-    }
-    header.varint(count);
-    // With room for the usual end of a piece, which would otherwise double the buffer.
-    header.reserve(body.length + Float64Array.BYTES_PER_ELEMENT);
-    header.bytes(body.view());
-    const rest = tid >= tables.end ? remainingChanges(meta) : [];
-    const hasSealed = rest.length > 0 || (tid >= tables.end && meta.marks.sealed.size > 0);
-    const hasSenders = hasSealed || (tid >= tables.end && !meta.senders.isEmpty);
-    const hasMarks = hasSenders || (tid >= tables.end && meta.marks.isUsed);
-    if (meta.lastChange > 0 || hasMarks) header.f64(meta.lastChange);
-    if (hasMarks) meta.marks.write(header);
-    if (hasSenders) meta.senders.write(header);
-    if (hasSealed) uidList.write(header, [...meta.marks.sealed], 0);
-    if (rest.length > 0) header.bytes(encodeChanges(rest));
-    const type = tid >= tables.end ? MetaRecord.lastPiece : MetaRecord.piece;
-    yield { type, payload: header.view() };
-  } while (tid < tables.end);
-}
-
-function remainingChanges(meta: Meta): Change[] {
-  const changes: Change[] = meta.tracksRemovals ? [{ kind: 'trackRemovals' }] : [];
-  if (meta.tagGuard.isOn) changes.push({ kind: 'guardTags', number: 0 });
-  for (const { uid, expiry, keptColumns: columns } of meta.schemas()) {
-    if (expiry !== NO_EXPIRY) changes.push({ kind: 'setExpiry', uid, expiry });
-    if (columns.length > 0) changes.push({ kind: 'keepColumns', uid, columns });
-  }
-  return changes;
-}
-
-function writeTable(writer: ByteWriter, meta: Meta, tid: number): void {
-  const { tables } = meta;
-  writer.u32(tid);
-  writer.f64(tables.uid(tid));
-  writer.f64(meta.schemaOf(tid)!.uid);
-  const nameStart = tables.nameStart(tid);
-  writer.varint(tables.nameLength(tid));
-  writer.range(tables.nameChunk(tid), nameStart, nameStart + tables.nameLength(tid));
-  const tags = tables.tags(tid);
-  writer.varint(tags.length);
-  writer.bytes(tags);
 }

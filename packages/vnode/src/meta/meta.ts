@@ -1,6 +1,7 @@
 import { crc32 } from 'node:zlib';
 import {
   ErrorCode,
+  SqlType,
   TaosError,
   exactText,
   type Column,
@@ -10,7 +11,9 @@ import {
 import {
   EncodedTables,
   NO_TAG_HASH,
+  VNODE_TABLE_BYTES,
   keepsTags,
+  schemaMemoryBytes,
   tagValueHash,
   valueHashOf,
   type Change,
@@ -22,9 +25,9 @@ import {
 import { TABLE_NAME } from '@tdnode/query';
 import { ChangeSenders } from './change-senders.ts';
 import { SeriesIndex } from './series-index.ts';
-import { TableMap } from './table-map.ts';
+import { TableMap, type AddedTable } from './table-map.ts';
 import { TableMarks, outdatedPlacement, sealedTable } from './table-marks.ts';
-import { copyTags, findTag, replaceTag, roundFloats } from './tag-codec.ts';
+import { findTag, replaceTag, roundFloats, withStoredTags } from './tag-codec.ts';
 import { TagGuard } from './tag-guard.ts';
 import { TagIndex } from './tag-index.ts';
 import { TidList } from './tid-list.ts';
@@ -87,7 +90,15 @@ export class Meta {
   #hasKeptColumns: boolean | undefined;
   readonly #schemas = new Map<number, MetaSchema>();
   #byNumber: (MetaSchema | undefined)[] = [undefined];
-  #servedTables: number | undefined;
+  /** The number of hidden and moved tables, until they or the marks change. */
+  #unservedTables: number | undefined;
+  #schemaBytes = 0;
+
+  /** The memory that the tables and schemas hold until they are purged. */
+  get heldBytes(): number {
+    const { size, valueBytes } = this.tables;
+    return size * VNODE_TABLE_BYTES + valueBytes + this.#schemaBytes;
+  }
 
   /** The schemas in creation order. */
   schemas(): Iterable<MetaSchema> {
@@ -210,20 +221,22 @@ export class Meta {
   /** Number of tables that are neither hidden nor moved. */
   get servedTables(): number {
     if (this.marks.isEmpty) return this.tables.size;
-    return (this.#servedTables ??= this.#countServed());
+    return this.tables.size - (this.#unservedTables ??= this.#countUnserved());
   }
 
-  #countServed(): number {
-    const { marks, tables } = this;
-    let count = tables.size;
-    for (const uid of marks.hidden) {
+  #countUnserved(): number {
+    const { hidden, moved } = this.marks;
+    let count = 0;
+    const countTable = (uid: number): void => {
+      const schema = this.schemaOf(this.tables.find(uid));
+      if (schema !== undefined && !(schema.isSupertable && hidden.has(schema.uid))) count++;
+    };
+    for (const uid of hidden) {
       const schema = this.#schemas.get(uid);
-      if (schema?.isSupertable === true) count -= schema.tids.size;
+      if (schema?.isSupertable === true) count += schema.tids.size;
+      else countTable(uid);
     }
-    for (const uid of new Set([...marks.hidden, ...marks.moved.keys()])) {
-      const schema = this.schemaOf(tables.find(uid));
-      if (schema !== undefined && !(schema.isSupertable && marks.hidden.has(schema.uid))) count--;
-    }
+    for (const uid of moved.uids()) if (!hidden.has(uid)) countTable(uid);
     return count;
   }
 
@@ -236,13 +249,18 @@ export class Meta {
    * its tables with this vnode's.
    */
   applyAll(changes: readonly Change[]): number[] {
-    const gone: number[][] = [];
-    this.#servedTables = undefined;
+    let gone: number[] = [];
     for (const change of changes) {
-      if (change.kind !== 'createTables') gone.push(this.apply(change));
-      else if (!this.#createTables(change)) break;
+      if (change.kind === 'createTables') {
+        if (!this.#createTables(change)) break;
+        continue;
+      }
+      const dropped = this.apply(change);
+      // One change may drop a million tables, which are not copied.
+      if (gone.length === 0) gone = dropped;
+      else for (const tid of dropped) gone.push(tid);
     }
-    return gone.flat();
+    return gone;
   }
 
   /** Applies one change and returns the tids of dropped tables. */
@@ -282,7 +300,7 @@ export class Meta {
         this.#rename(change);
         return [];
       case 'dropTables':
-        return change.uids.flatMap((uid) => this.#dropTable(uid));
+        return this.#dropTables(change.uids);
       case 'dropStable':
         return this.#dropSupertable(change.uid);
       case 'copy':
@@ -336,7 +354,8 @@ export class Meta {
   #applyMarkChange(change: MarkChange): number[] {
     if (change.kind === 'reveal') this.#rename(change);
     if (change.kind !== 'seal' && change.kind !== 'placement') this.purposeChanges++;
-    return this.marks.apply(change).flatMap((uid) => this.#dropTable(uid));
+    if (change.kind !== 'placement') this.#unservedTables = undefined;
+    return this.#dropTables(this.marks.apply(change));
   }
 
   #putSchema(change: Extract<Change, { kind: 'putSchema' }>): void {
@@ -347,6 +366,7 @@ export class Meta {
       if (schema.version < known.schema.version) return;
       if (!keepsTags(known.schema.tags, schema.tags))
         this.series.invalidate(known, known.tids.all());
+      this.#schemaBytes += schemaMemoryBytes(schema) - schemaMemoryBytes(known.schema);
       known.name = name;
       known.schema = schema;
       known.typeOf = typeOf;
@@ -369,6 +389,7 @@ export class Meta {
       keptColumns: [],
     };
     this.#schemas.set(uid, made);
+    this.#schemaBytes += schemaMemoryBytes(schema);
     this.#byNumber.push(made);
   }
 
@@ -381,47 +402,62 @@ export class Meta {
     if (schema === undefined) return true;
     const tagIds = layout?.tagIds ?? schema.schema.tags.map(({ colId }) => colId);
     for (const table = EncodedTables.of(tables).rows(); table.next();) {
-      const { uid } = table;
-      if (this.tables.find(uid) !== 0) continue;
+      if (this.tables.find(table.uid) !== 0) continue;
       if (table.tagCount > tagIds.length) return false;
-      this.restoreTable(schema, { uid, name: table.name, tags: copyTags(tagIds, table) });
+      this.restoreTable(schema, withStoredTags(tagIds, table));
+      if (!this.marks.isEmpty && this.#isUnserved(table.uid, schema))
+        this.#unservedTables = undefined;
     }
     return true;
   }
 
   /** Adds a table: from a checkpoint under its old tid, or a new one under the next tid. */
-  restoreTable(
-    schema: MetaSchema,
-    table: {
-      readonly uid: number;
-      readonly name: Uint8Array;
-      readonly tags: Uint8Array;
-      readonly tid?: number;
-    },
-  ): void {
-    const { uid, name, tid } = table;
-    const tags = roundFloats(table.tags, schema.schema.tags);
-    schema.tids.add(this.tables.add({ uid, name, tags, schema: schema.number }, tid));
+  restoreTable(schema: MetaSchema, table: AddedTable, tid?: number): void {
+    const { tables } = this;
+    const added = tables.add(table, schema.number, tid);
+    schema.tids.add(added);
+    if (!schema.schema.tags.some(isFloat)) return;
+    const tags = tables.tags(added);
+    const rounded = roundFloats(tags, schema.schema.tags);
+    if (rounded !== tags) tables.setTags(added, rounded);
   }
 
-  #dropTable(uid: number): number[] {
-    const tid = this.tables.find(uid);
-    this.marks.forget(uid);
-    if (tid === 0) return [];
+  #isUnserved(uid: number, schema: MetaSchema): boolean {
+    const { hidden, moved } = this.marks;
+    return hidden.has(uid) || hidden.has(schema.uid) || moved.has(uid);
+  }
+
+  /** Returns the tids of those that existed. */
+  #dropTables(uids: Iterable<number>): number[] {
+    const gone: number[] = [];
+    for (const uid of uids) {
+      const tid = this.tables.find(uid);
+      this.marks.forget(uid);
+      if (tid === 0) continue;
+      this.#dropTable(tid);
+      gone.push(tid);
+    }
+    return gone;
+  }
+
+  #dropTable(tid: number): void {
     const schema = this.#byNumber[this.tables.schema(tid)]!;
+    this.#unservedTables = undefined;
     this.tables.remove(tid);
     this.series.forget(tid);
     if (!schema.isSupertable) this.#forget(schema);
-    else if (schema.tids.noteRemoved((kept) => this.tables.has(kept))) {
+    else if (schema.tids.noteRemoved(this.#isLive)) {
       schema.tagIndexes.clear();
       this.series.invalidate(schema, []);
     }
-    return [tid];
   }
+
+  readonly #isLive = (tid: number): boolean => this.tables.has(tid);
 
   #dropSupertable(uid: number): number[] {
     const schema = this.#schemas.get(uid);
     this.marks.forget(uid);
+    this.#unservedTables = undefined;
     if (schema === undefined) return [];
     const gone: number[] = [];
     for (const tid of schema.tids.all()) if (this.tables.has(tid)) gone.push(tid);
@@ -434,6 +470,7 @@ export class Meta {
 
   #forget(schema: MetaSchema): void {
     this.#schemas.delete(schema.uid);
+    this.#schemaBytes -= schemaMemoryBytes(schema.schema);
     if (schema.keptColumns.length > 0) this.#hasKeptColumns = undefined;
     this.#byNumber[schema.number] = undefined;
   }
@@ -447,6 +484,10 @@ function fits({ layout, tables }: CreateTables, schema: Schema): boolean {
   if (layout !== undefined && layout.schemaVersion > schema.version) return false;
   const count = (layout?.tagIds ?? schema.tags).length;
   return EncodedTables.of(tables).maxTags <= count;
+}
+
+function isFloat({ type }: Column): boolean {
+  return type === SqlType.FLOAT;
 }
 
 function creates({ tables }: CreateTables, uid: number): boolean {

@@ -17,12 +17,14 @@ test('matches a model under random additions, removals and tag changes', () => {
       const made = Math.floor(random.next() * 2 ** 53);
       if (model.has(made)) continue;
       expect(
-        map.add({
-          uid: made,
-          schema: 1,
-          name: encoder.encode(`t${made}`),
-          tags: encoder.encode('x'),
-        }),
+        map.add(
+          {
+            uid: made,
+            name: encoder.encode(`t${made}`),
+            tags: encoder.encode('x'),
+          },
+          1,
+        ),
       ).toBe(++tid);
       model.set(made, { tid, tags: 'x' });
     } else if (roll < 0.8) {
@@ -52,15 +54,14 @@ test('a hundred thousand tables take less than 250 bytes each', () => {
   const map = new TableMap();
   const tags = new Uint8Array(40);
   for (let i = 1; i <= 100_000; i++) {
-    map.add({ uid: i * 3, schema: 1, name: encoder.encode(`device_${i}`), tags });
+    map.add({ uid: i * 3, name: encoder.encode(`device_${i}`), tags }, 1);
   }
   expect(map.byteSize / map.size).toBeLessThan(250);
 });
 
 test('dropped tables leave less than a byte each, and never show the name of another', () => {
   const map = new TableMap();
-  const add = (uid) =>
-    map.add({ uid, schema: 1, name: encoder.encode(`t${uid}`), tags: Uint8Array.of(0) });
+  const add = (uid) => map.add({ uid, name: encoder.encode(`t${uid}`), tags: Uint8Array.of(0) }, 1);
   for (let uid = 1; uid <= 200; uid++) add(uid);
   const before = map.view();
   for (let uid = 201; uid <= 100_000; uid++) map.remove(add(uid) - 100);
@@ -73,7 +74,7 @@ test('dropped tables leave less than a byte each, and never show the name of ano
 test('a dropped table keeps its name and tags until the scans from before its drop have ended', () => {
   const map = new TableMap();
   const add = (uid) =>
-    map.add({ uid, schema: 1, name: encoder.encode(`t${uid}`), tags: encoder.encode(`g${uid}`) });
+    map.add({ uid, name: encoder.encode(`t${uid}`), tags: encoder.encode(`g${uid}`) }, 1);
   const textOf = (tid) => Buffer.concat([map.name(tid), map.tags(tid)]).toString();
   const range = (from, length) => Array.from({ length }, (_, i) => add(from + i));
   const [early, late] = [range(1, 1000), range(1001, 10)];

@@ -2,9 +2,29 @@ import { freeBuffers, outgrow } from '@tdnode/common';
 import { NO_SLOT, TidSlots } from '@tdnode/tsdb';
 import { ByteArena, startInChunk } from './byte-arena.ts';
 import { RunningScans } from './running-scans.ts';
+import { PROBE_STEP, hashUid } from './uid-hash.ts';
 
 /** Tables by tid, unaffected by later changes. */
-export type TableView = Pick<TableMap, 'end' | 'size' | 'has' | 'uid' | 'schema' | 'name' | 'tags'>;
+export type TableView = Pick<
+  TableMap,
+  | 'end'
+  | 'size'
+  | 'has'
+  | 'uid'
+  | 'schema'
+  | `${'name' | 'tags'}${'' | 'Chunk' | 'Start' | 'Length'}`
+>;
+
+/** A table to add. Its name and tags may be parts of larger buffers, which spares a view of each. */
+export interface AddedTable {
+  readonly uid: number;
+  readonly name: Uint8Array;
+  readonly nameFrom?: number;
+  readonly nameTo?: number;
+  readonly tags: Uint8Array;
+  readonly tagsFrom?: number;
+  readonly tagsTo?: number;
+}
 
 const TOMBSTONE = 0xffffffff;
 /** A count of 0, in the form of `tag-codec.ts`. */
@@ -47,6 +67,11 @@ export class TableMap {
     return this.#live;
   }
 
+  /** The bytes of the names and tags that are still needed. */
+  get valueBytes(): number {
+    return this.#arena.end - this.#garbage;
+  }
+
   /** Bytes allocated. */
   get byteSize(): number {
     return (
@@ -61,7 +86,7 @@ export class TableMap {
   find(uid: number): number {
     const buckets = this.#buckets;
     const mask = buckets.length - 1;
-    for (let bucket = hashUid(uid) & mask; ; bucket = (bucket + 1) & mask) {
+    for (let bucket = hashUid(uid) & mask; ; bucket = (bucket + PROBE_STEP) & mask) {
       const tid = buckets[bucket]!;
       if (tid === 0) return 0;
       if (tid !== TOMBSTONE && this.uid(tid) === uid) return tid;
@@ -120,31 +145,29 @@ export class TableMap {
     return startInChunk(this.#tagsAt[this.#slots.of(tid)]!);
   }
 
+  tagsLength(tid: number): number {
+    return this.#tagsLength[this.#slots.of(tid)]!;
+  }
+
   /**
    * Adds a table and returns its tid. An explicit `tid`, from a checkpoint, must be above all
    * earlier ones.
    */
-  add(
-    table: {
-      readonly uid: number;
-      readonly schema: number;
-      readonly name: Uint8Array;
-      readonly tags: Uint8Array;
-    },
-    tid = this.#end,
-  ): number {
+  add(table: AddedTable, schema: number, tid = this.#end): number {
+    const { uid, name, nameFrom = 0, nameTo = name.length } = table;
+    const { tags, tagsFrom = 0, tagsTo = tags.length } = table;
     this.skipTo(tid + 1);
     const slot = this.#slots.add(tid);
     if (slot >= this.#uids.length) this.#grow(slot + 1);
-    this.#uids[slot] = table.uid;
-    this.#schema[slot] = table.schema;
-    this.#nameAt[slot] = this.#arena.add(table.name);
-    this.#nameLength[slot] = table.name.length;
-    this.#tagsAt[slot] = this.#arena.add(table.tags);
-    this.#tagsLength[slot] = table.tags.length;
+    this.#uids[slot] = uid;
+    this.#schema[slot] = schema;
+    this.#nameAt[slot] = this.#arena.add(name, nameFrom, nameTo);
+    this.#nameLength[slot] = nameTo - nameFrom;
+    this.#tagsAt[slot] = this.#arena.add(tags, tagsFrom, tagsTo);
+    this.#tagsLength[slot] = tagsTo - tagsFrom;
     this.#live++;
     if ((this.#usedBuckets + 1) * 2 > this.#buckets.length) this.#rebuild();
-    else this.#place(tid);
+    else this.#place(tid, uid);
     return tid;
   }
 
@@ -212,7 +235,7 @@ export class TableMap {
   remove(tid: number): void {
     const mask = this.#buckets.length - 1;
     let bucket = hashUid(this.uid(tid)) & mask;
-    while (this.#buckets[bucket] !== tid) bucket = (bucket + 1) & mask;
+    while (this.#buckets[bucket] !== tid) bucket = (bucket + PROBE_STEP) & mask;
     this.#buckets[bucket] = TOMBSTONE;
     this.#markDropped(tid);
     this.#compactIfWasteful();
@@ -229,10 +252,10 @@ export class TableMap {
     this.#garbage += this.#nameLength[slot]! + this.#tagsLength[slot]!;
   };
 
-  #place(tid: number): void {
+  #place(tid: number, uid: number): void {
     const mask = this.#buckets.length - 1;
-    let bucket = hashUid(this.uid(tid)) & mask;
-    while (this.#buckets[bucket] !== 0) bucket = (bucket + 1) & mask;
+    let bucket = hashUid(uid) & mask;
+    while (this.#buckets[bucket] !== 0) bucket = (bucket + PROBE_STEP) & mask;
     this.#buckets[bucket] = tid;
     this.#usedBuckets++;
   }
@@ -258,7 +281,7 @@ export class TableMap {
     this.#buckets = new Uint32Array(buckets);
     this.#usedBuckets = 0;
     this.#slots.forEach((tid, slot) => {
-      if (this.#schema[slot] !== 0) this.#place(tid);
+      if (this.#schema[slot] !== 0) this.#place(tid, this.#uids[slot]!);
     });
   }
 
@@ -277,18 +300,8 @@ export class TableMap {
         this.#slots.remove(tid);
         return;
       }
-      this.#nameAt[slot] = this.#arena.add(old.view(this.#nameAt[slot]!, this.#nameLength[slot]!));
-      this.#tagsAt[slot] = this.#arena.add(old.view(this.#tagsAt[slot]!, this.#tagsLength[slot]!));
+      this.#nameAt[slot] = this.#arena.addFrom(old, this.#nameAt[slot]!, this.#nameLength[slot]!);
+      this.#tagsAt[slot] = this.#arena.addFrom(old, this.#tagsAt[slot]!, this.#tagsLength[slot]!);
     });
   }
-}
-
-/** Mixes both halves of a uid below 2⁵³. */
-function hashUid(uid: number): number {
-  const low = uid >>> 0;
-  const high = (uid - low) / 4294967296;
-  let hash = Math.imul(low ^ Math.imul(high, 0x9e3779b1), 0x85ebca6b);
-  hash ^= hash >>> 15;
-  hash = Math.imul(hash, 0x2c1b3c6d);
-  return (hash ^ (hash >>> 13)) >>> 0;
 }

@@ -6,6 +6,7 @@
  */
 import { ErrorCode, TaosError, type ByteReader, type ByteWriter } from '@tdnode/common';
 import { uidList, type MarkChange } from '@tdnode/contracts';
+import { MovedTables } from './moved-tables.ts';
 
 /**
  * The marked tables, as part of a vnode's replicated state. A split is identified by the
@@ -14,8 +15,7 @@ import { uidList, type MarkChange } from '@tdnode/contracts';
 export class TableMarks {
   /** Uids of tables and supertables. */
   readonly hidden = new Set<number>();
-  /** The split that moved each table, by uid. */
-  readonly moved = new Map<number, number>();
+  readonly moved = new MovedTables();
   /** Uids of tables. */
   sealed: ReadonlySet<number> = new Set();
   /** The last split that has started and was not aborted, or 0. */
@@ -29,7 +29,7 @@ export class TableMarks {
   }
 
   /** Applies a change; returns the uids of the tables that are to be dropped. */
-  apply(change: MarkChange): number[] {
+  apply(change: MarkChange): Iterable<number> {
     switch (change.kind) {
       case 'hide':
         if (change.isComplete) {
@@ -42,13 +42,14 @@ export class TableMarks {
         this.hidden.delete(change.uid);
         return [];
       case 'release':
-        for (const [uid, split] of this.moved) if (split > change.after) this.moved.delete(uid);
+        for (const uid of this.moved.uids((split) => split > change.after)) this.moved.delete(uid);
+        this.moved.reserve(change.uids.length);
         for (const uid of change.uids) this.moved.set(uid, change.target);
         this.lastSplit = change.target;
         return [];
       case 'purgeMoved':
         this.purgedSplit = Math.max(this.purgedSplit, change.upTo);
-        return [...this.moved].flatMap(([uid, split]) => (split <= change.upTo ? [uid] : []));
+        return this.moved.uids((split) => split <= change.upTo);
       case 'seal':
         this.sealed = new Set(change.uids);
         return [];
@@ -65,7 +66,8 @@ export class TableMarks {
 
   /** Whether a query that knows the splits up to `lastSplit` must skip a table. */
   excludes(uid: number, lastSplit: number): boolean {
-    return this.hidden.has(uid) || (this.moved.get(uid) ?? Infinity) <= lastSplit;
+    if (this.hidden.size > 0 && this.hidden.has(uid)) return true;
+    return (this.moved.get(uid) ?? Infinity) <= lastSplit;
   }
 
   /** Whether a checkpoint has to contain the marks. */
@@ -77,8 +79,10 @@ export class TableMarks {
     writer.u32(this.lastSplit);
     writer.u32(this.purgedSplit);
     uidList.write(writer, [...this.hidden], 0);
-    uidList.write(writer, [...this.moved.keys()], 0);
-    for (const split of this.moved.values()) writer.u32(split);
+    const moved = this.moved.uids();
+    writer.varint(moved.length);
+    for (const uid of moved) writer.f64(uid);
+    for (const uid of moved) writer.u32(this.moved.get(uid)!);
   }
 
   /** The inverse of `write`. */
@@ -86,7 +90,9 @@ export class TableMarks {
     this.lastSplit = reader.u32();
     this.purgedSplit = reader.u32();
     for (const uid of uidList.read(reader, 0)) this.hidden.add(uid);
-    for (const uid of uidList.read(reader, 0)) this.moved.set(uid, reader.u32());
+    const moved = uidList.read(reader, 0);
+    this.moved.reserve(moved.length);
+    for (const uid of moved) this.moved.set(uid, reader.u32());
   }
 }
 

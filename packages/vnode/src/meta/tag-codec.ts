@@ -5,6 +5,7 @@
  */
 import { ByteReader, ByteWriter, SqlType, type Column, type TagValue } from '@tdnode/common';
 import { endOfValue, isNullAt, tagValue, valueAt, type NewTableRows } from '@tdnode/contracts';
+import type { AddedTable } from './table-map.ts';
 
 const scratch = new ByteWriter(256);
 
@@ -16,21 +17,36 @@ export function encodeTags(tagIds: readonly number[], values: readonly TagValue[
   return scratch.view();
 }
 
-/** Like `encodeTags`, for the values of a new table, which are copied without decoding. */
-export function copyTags(
-  tagIds: readonly number[],
-  { bytes, tagCount, tagAt }: NewTableRows,
-): Uint8Array {
-  let count = 0;
-  for (let i = 0; i < tagCount; i++) if (!isNullAt(bytes, tagAt[i]!)) count++;
+/** The bytes of the count, and of a tag's id. */
+const COUNT_BYTES = 1;
+const ID_BYTES = 2;
+/** Longer values are copied faster through a view than by a loop. */
+const SHORT_VALUE_BYTES = 96;
+
+/**
+ * Like `encodeTags`, for the values of a new table, which are copied without decoding. The result is
+ * valid until the next call.
+ */
+export function withStoredTags(tagIds: readonly number[], table: NewTableRows): AddedTable {
+  const { uid, bytes, nameFrom, nameTo, tagCount, tagAt } = table;
   scratch.reset();
-  scratch.u8(count);
+  const tags = scratch.reserve(COUNT_BYTES + tagCount * ID_BYTES + tagAt[tagCount]! - tagAt[0]!);
+  let end = COUNT_BYTES;
+  let count = 0;
   for (let i = 0; i < tagCount; i++) {
-    if (isNullAt(bytes, tagAt[i]!)) continue;
-    scratch.u16(tagIds[i]!);
-    scratch.range(bytes, tagAt[i]!, tagAt[i + 1]!);
+    const from = tagAt[i]!;
+    const length = tagAt[i + 1]! - from;
+    if (isNullAt(bytes, from)) continue;
+    count++;
+    tags[end] = tagIds[i]!;
+    tags[end + 1] = tagIds[i]! >>> 8;
+    end += ID_BYTES;
+    if (length > SHORT_VALUE_BYTES) tags.set(bytes.subarray(from, from + length), end);
+    else for (let at = 0; at < length; at++) tags[end + at] = bytes[from + at]!;
+    end += length;
   }
-  return scratch.view();
+  tags[0] = count;
+  return { uid, name: bytes, nameFrom, nameTo, tags, tagsFrom: 0, tagsTo: end };
 }
 
 function writeTag(writer: ByteWriter, colId: number, value: TagValue): void {

@@ -12,6 +12,8 @@ export type PositionTest = (position: number) => boolean;
  */
 const MIN_TABLES_PER_VALUE = 4;
 
+const Outcome = { untested: 0, passes: 1, fails: 2 } as const;
+
 /**
  * A dictionary-encoded index of one tag of a supertable's child tables. A filter is evaluated once
  * per distinct value, and the tables of each value form a linked list, so a lookup costs time
@@ -87,9 +89,14 @@ export class TagIndex {
       if (wanted.size === 1) return (position) => numbers[position] === only;
       return (position) => wanted.has(numbers[position]!);
     }
-    const passing = new Uint8Array(this.#values.size);
-    for (let i = 0; i < passing.length; i++) passing[i] = passes(this.#valueOf(i)) ? 1 : 0;
-    return (position) => passing[numbers[position]!] === 1;
+    // Each value is tested when it is first met, and so within the scan's time slices.
+    const outcomes = new Uint8Array(this.#values.size);
+    return (position) => {
+      const number = numbers[position]!;
+      if (outcomes[number] === Outcome.untested)
+        outcomes[number] = passes(this.#valueOf(number)) ? Outcome.passes : Outcome.fails;
+      return outcomes[number] === Outcome.passes;
+    };
   }
 
   /** The dictionary's numbers for the values that equal one of these. */
