@@ -18,6 +18,7 @@ import { webSocketRoutes } from '../../websocket/src/routes.ts';
 import { TmqClient } from '../../websocket/test/tmq-client.ts';
 import { SocketClient } from '../../websocket/test/websocket-client.ts';
 import { addedPerformanceTables, addedTables } from '../src/system/added-tables.ts';
+import { cardinalityTables } from '../src/system/cardinality.ts';
 import { catalogTables } from '../src/system/catalog-tables.ts';
 import { clusterTables, performanceTables } from '../src/system/cluster-tables.ts';
 import { STANDARD_PREFIX, catalogNames } from '../src/system/postgres/declarations.ts';
@@ -250,6 +251,7 @@ describe('statements', () => {
   const systemTables = [
     ...Object.keys({
       ...catalogTables,
+      ...cardinalityTables,
       ...clusterTables,
       ...standardTables,
       ...recordedTables,

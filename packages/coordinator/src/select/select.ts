@@ -441,8 +441,10 @@ async function readEnvironment(
       listed.set(db, (await environment.listViews?.(db, session, environment, account)) ?? []);
     return listed.get(db)!;
   };
+  const select = async (query: SelectStatement): Promise<Batches> =>
+    (await executeSelect(query, { ...session, dialect: 3 }, environment, account)).batches;
   const metadata = await readMetadata(lookedUp, session, environment, (db, name) =>
-    readListing({ db, name }, statement, session, { ...environment, views }, account),
+    readListing({ db, name }, statement, session, { ...environment, views, select }, account),
   );
   const asked = new Set<number>();
   const checkRights: RightsCheck = () => {

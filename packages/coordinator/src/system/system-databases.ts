@@ -9,6 +9,7 @@ import { columnNamesOf, soleCondition, type SelectStatement } from '@tdnode/sql'
 import { forWholeDatabases, mnodeFor } from '../access/user-tables.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
 import { addedPerformanceTables, addedTables } from './added-tables.ts';
+import { cardinalityTables } from './cardinality.ts';
 import { catalogTables } from './catalog-tables.ts';
 import { clusterTables, performanceTables } from './cluster-tables.ts';
 import { Narrowing } from './narrowing.ts';
@@ -23,7 +24,14 @@ const DATABASES: ReadonlyMap<string, Tables> = new Map<string, Tables>([
   ['pg_catalog', pgCatalog],
   [
     'information_schema',
-    new Map(Object.entries({ ...catalogTables, ...clusterTables, ...standardTables })),
+    new Map(
+      Object.entries({
+        ...catalogTables,
+        ...cardinalityTables,
+        ...clusterTables,
+        ...standardTables,
+      }),
+    ),
   ],
   ['performance_schema', new Map(Object.entries(performanceTables))],
 ]);
@@ -42,7 +50,10 @@ const ROW_BYTES = 32;
 const CELL_BYTES = 12;
 
 /** The dependencies for reading system tables. */
-export interface ListingEnvironment extends Pick<Scan, 'vnodes' | 'views' | 'featureLevel'> {
+export interface ListingEnvironment extends Pick<
+  Scan,
+  'vnodes' | 'views' | 'select' | 'featureLevel'
+> {
   readonly mnode: MnodeService;
   readonly memoryBudgetBytes: number;
   readonly needsOnlyColumns?: true;
@@ -67,7 +78,7 @@ export async function readListing(
   const recorded = traitsOf(session.dialect).hasRecordedCatalog ? RECORDED.get(db) : undefined;
   const table = recorded?.get(name) ?? DATABASES.get(db)?.get(name);
   if (table === undefined) return undefined;
-  const { vnodes, views, featureLevel, memoryBudgetBytes, needsOnlyColumns } = environment;
+  const { vnodes, views, select, featureLevel, memoryBudgetBytes, needsOnlyColumns } = environment;
   const used = columnNamesOf(statement);
   const needs = (column: string): boolean => used.has(column) || used.has('*');
   const memory = new QueryMemory(memoryBudgetBytes, account);
@@ -83,7 +94,7 @@ export async function readListing(
     user.tableGrants === undefined
       ? forWholeDatabases(environment.mnode)
       : mnodeFor(environment.mnode, user.name, right);
-  const services = { mnode: mnodeWith('any'), mnodeWith, vnodes, views, featureLevel };
+  const services = { mnode: mnodeWith('any'), mnodeWith, vnodes, views, select, featureLevel };
   const scan = { ...services, user, session, statement, narrowing, needs };
   for await (const page of table.pages(scan)) {
     let bytes = 0;

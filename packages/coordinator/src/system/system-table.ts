@@ -6,6 +6,7 @@ import {
   SqlType,
   vectorValue,
   yieldToEventLoop,
+  type Batch,
   type NeededRight,
   type Vector,
 } from '@tdnode/common';
@@ -47,6 +48,8 @@ export interface Scan {
   readonly session: Session;
   readonly statement: SelectStatement;
   readonly views: (db: string) => Promise<readonly ListedView[]>;
+  /** Runs a select in dialect 3 as a part of the statement, with its user's rights and its account. */
+  readonly select: (query: SelectStatement) => Promise<AsyncIterable<Batch> | Iterable<Batch>>;
   readonly narrowing: Narrowing;
   /** Whether the statement may use a column. */
   readonly needs: (column: string) => boolean;

@@ -6,6 +6,7 @@ import { Loaded, useListing } from '../list.tsx';
 import { columnsOf } from '../query/schema.ts';
 import { useDrops } from '../recovery/drop-notice.tsx';
 import { useMayWrite } from '../use-may-write.ts';
+import { Cardinality } from './cardinality.tsx';
 import { ChildTables } from './child-tables.tsx';
 import { Definition } from './definition.tsx';
 import { Figures } from './figures.tsx';
@@ -51,6 +52,7 @@ export function SupertablePage({ db, name, session, onRun }: Props) {
             <>
               <Figures table={table} />
               <ChildTables table={table} mayWrite={mayWrite} onOpen={showNewest} />
+              <Cardinality table={table} />
               <Definition table={table} mayWrite={mayWrite} />
             </>
           );
