@@ -2,9 +2,10 @@
 import { ErrorCode, stateSupertableName, stateTableName } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
 import { until } from '@tdnode/testkit';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect } from '../../client/src/api/connect.ts';
 import { withBackups } from '../../pipes/test/pair.ts';
+import { MemoryGovernor } from '../../server/src/memory/memory-governor.ts';
 import { openService, sendMeters } from './customers.ts';
 import { Login, NO_RIGHTS, PASSWORD, createUser } from './login.ts';
 
@@ -151,4 +152,44 @@ test('a cluster that is not upgraded takes no limit', async () => {
   for (const text of ['alter user south max_tables 1', 'show user usage'])
     expect((await root.ask(text)).error).toContain('needs feature level');
   expect(await sendMeters(south, 3)).toEqual([]);
+});
+
+test('a dnode without memory refuses new series and tables, and stores the rows of the others', async () => {
+  // Only the limit that dnodes report is that small.
+  const limit = vi.spyOn(MemoryGovernor.prototype, 'limitBytes', 'get').mockReturnValue(2 ** 24);
+  onTestFinished(() => limit.mockRestore());
+  const { cluster, root, north } = await openService({ dnodes: 2 });
+  expect(await sendMeters(north, 2)).toEqual([]);
+  await root.run(
+    'create database wide vgroups 1 replica 2',
+    'create table wide.s (ts timestamp, v int) tags (t binary(16000))',
+    "create table spare using m tags ('x', 'y')",
+    'drop table spare',
+  );
+  // Ever smaller tables fill what the larger ones leave.
+  let made = 0;
+  for (const [count, bytes] of [
+    [20, 16_000],
+    [1, 16_000],
+    [1, 1000],
+    [1, 0],
+  ] as const) {
+    const entry = () => `wide.t${made++} using wide.s tags ('${'x'.repeat(bytes)}')`;
+    const create = () =>
+      root.code(`create table ${Array.from({ length: count }, entry).join(' ')}`);
+    while ((await create()) === 0) await cluster.advance(100);
+  }
+  await root.run('undrop table spare');
+  const refusals = await sendMeters(north, 12, { second: 1_700_000_001 });
+  const reason = /memoryLimit of 16 MiB allows them 4; raise memoryLimit, or drop and purge/u;
+  expect(refusals).toEqual(Array(10).fill(expect.stringMatching(reason)));
+  expect(await root.run('select count(*) from m')).toEqual([[4]]);
+  const inserts = Array.from(
+    { length: 10 },
+    (_, i) => `n${i} using m tags ('x', 'y') values (now, 1, '')`,
+  );
+  expect(await root.code(`insert into ${inserts.join(' ')}`)).toBe(TOO_MANY);
+  await root.run('drop database wide', 'purge database wide');
+  await cluster.advance(2000);
+  expect(await sendMeters(north, 12)).toEqual([]);
 });

@@ -136,6 +136,8 @@ export interface DnodeOptions extends Pick<StartContext, 'isFqdnLocal' | 'isNewC
   readonly pool?: ResourcePool;
   /** The engines' share of the memory limit. One engine is started per row of the ledger. */
   readonly ledger: MemoryLedger;
+  /** The limit of the whole process. */
+  readonly memoryLimitBytes: number;
 }
 
 /** What `Dnode.open` prepares for the constructor. */
@@ -595,8 +597,8 @@ export class Dnode {
         transferRuns: this.#options.transferRuns ?? new Map(),
         accounts: this.#accounts,
         load: new LoadMeter(this.#accounts, {
-          reserveBytes: config.minimalDataDirGB * GIB,
-          engines: this.#engines.size,
+          capacity: { reserveBytes: config.minimalDataDirGB * GIB, engines: this.#engines.size },
+          memoryLimitBytes: this.#options.memoryLimitBytes,
         }),
         fitness: () => this.#fitness(),
         finder: new LeaderFinder({ ...this.#leaderFinderOptions(), searchMs: SEARCH_MS }),

@@ -365,7 +365,11 @@ function registerHttpWorkers(registry: Registry, sources: MetricsSources): void 
 const protocolCounters = [
   ['points_total', 'Points stored by line protocol and the other schemaless protocols', 'points'],
   ['points_refused_total', 'Points rejected by the schemaless protocols', 'refusedPoints'],
-  ['series_refused_total', 'New series rejected by smlMaxSeries', 'refusedSeries'],
+  [
+    'series_refused_total',
+    'New series rejected by smlMaxSeries, max_tables or memoryLimit',
+    'refusedSeries',
+  ],
   [
     'items_unstored_total',
     'Exemplars, exponential histogram buckets and other parts of requests that have no place in a table',

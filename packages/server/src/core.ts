@@ -126,6 +126,7 @@ async function openBase(
     cores,
     pool,
     ledger: memory.ledger,
+    memoryLimitBytes: memory.limitBytes,
     variables: (cluster) => showVariables({ ...settings.config, ...cluster }, clock.now()),
     operations: work.operations((name, value) => settings.change(name, value)),
     streamRuns,

@@ -139,6 +139,8 @@ export function refusalOf(
       return `too many series: database "${db}" may have ${maxTables} tables (smlMaxSeries)`;
     case 'overUserLimit':
       return tableLimitText(userOfLogin(session.user), refused.maxTables);
+    case 'overMemory':
+      return refused.reason;
     case 'view':
       return `"${name}" is a view`;
     case 'forbidden':

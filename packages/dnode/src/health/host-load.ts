@@ -2,7 +2,11 @@ import { combinedSpace, systemResources, type CpuTimes, type DiskStatus } from '
 import type { HostLoad, StatusReport } from '@tdnode/contracts';
 import type { DiskAccounts } from '../space/disk-accounts.ts';
 
-type Capacity = NonNullable<StatusReport['capacity']>;
+/** The parts of a status report that do not change while a dnode runs. */
+type Capacity = Pick<StatusReport, 'capacity' | 'memoryLimitBytes'>;
+
+/** The parts of a status report that describe the host. */
+export type HostReport = Capacity & Pick<StatusReport, 'load' | 'disks'>;
 
 const PERCENT = 100;
 /** CPU and memory are measured at one in this many calls: it takes up to a dozen kernel files. */
@@ -26,11 +30,11 @@ export class LoadMeter {
     this.#capacity = capacity;
   }
 
-  read(): Pick<StatusReport, 'load' | 'disks' | 'capacity'> {
+  read(): HostReport {
     if (this.#calls++ % CALLS_PER_READING === 0) this.#usage = this.#readUsage();
     const { disks } = this.#accounts;
     const load = { ...this.#usage, disk: this.#usedPercent(disks), bandwidth: 0 };
-    return { load, disks, capacity: this.#capacity };
+    return { load, disks, ...this.#capacity };
   }
 
   /** A failed or stalled disk must not count as full: at 100, the mnode purges dropped objects. */

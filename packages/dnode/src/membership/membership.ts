@@ -30,6 +30,7 @@ import type { ClusterMap } from '../state/cluster-map.ts';
 import type { ClusterSettings } from '../state/cluster-settings.ts';
 import type { DnodeIdentity, IdentityFiles } from '../state/identity.ts';
 import type { StartPlan } from '../startup/start-context.ts';
+import type { HostReport } from '../health/host-load.ts';
 import type { DiskAccounts } from '../space/disk-accounts.ts';
 
 /** Interval at which an unchanged warning is logged again. */
@@ -68,7 +69,7 @@ export interface MembershipOptions {
   /** Likewise for sources and pipes. */
   readonly transferRuns: ReadonlyMap<number, TransferProgress>;
   readonly accounts: Pick<DiskAccounts, 'update' | 'follow'>;
-  readonly load: { read(): Pick<StatusReport, 'load' | 'disks' | 'capacity'> };
+  readonly load: { read(): HostReport };
   readonly fitness: () => FitnessReport;
   /** Finds the mnode leader among `candidates()`. */
   readonly finder: LeaderFinder;

@@ -24,6 +24,7 @@ export function vnodeReportOf(vgId: number, reading: Reading, isDiskDown: boolea
 function describe(vgId: number, stats: VnodeStats | undefined): VnodeReport {
   if (stats === undefined) return { vgId, replicaId: 0, role: 'unsynced', ...ZERO_COUNTERS };
   const { tables, rows, fileBytes, replication, damaged, retainedLog, usage, space } = stats;
+  const { tableMemory } = stats;
   const { role, replicaId, term, lastVersion, members } = replication;
   const report = { vgId, replicaId, tables, rows, points: rows, storage: fileBytes };
   return {
@@ -34,6 +35,7 @@ function describe(vgId: number, stats: VnodeStats | undefined): VnodeReport {
     ...(role === 'master' ? { members } : {}),
     ...(role === 'master' && usage !== undefined ? { usage } : {}),
     ...(space === undefined ? {} : { space }),
+    ...(tableMemory === undefined ? {} : { tableMemory }),
     ...(damaged === undefined ? {} : { damaged }),
     ...(retainedLog === undefined ? {} : { retainedLog }),
   };

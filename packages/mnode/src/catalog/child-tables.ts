@@ -26,8 +26,9 @@ import { creatorOf, requireWithinLimits } from '../rights/table-limits.ts';
 import { placeStateTables } from '../rollups/state-tables.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { creatorRecords } from '../sdb/definitions.ts';
+import { admitTables } from './admit-tables.ts';
 import { done } from './databases.ts';
-import { vgroupsFullError, placeTables, type TableAssignment } from './place.ts';
+import { vgroupsFullError, type TableAssignment } from './place.ts';
 import { checkTableOptions, optionRecords, type StoredOptions } from './table-options.ts';
 import {
   tableExistsError,
@@ -127,7 +128,7 @@ export function missingOf(db: DbState, children: readonly NewChild[]): NewChild[
 }
 
 /**
- * Creates tables that are known to be missing, or none if they exceed a `max_tables`.
+ * Creates tables that are known to be missing, or none if they exceed a `max_tables` or a dnode's memory.
  * Throws MND_NO_ENOUGH_DNODES if not all of them fit; those that fit are still created.
  * Like `commit`, returns the errors of the vgroups that have not
  * received the change. With `rowsFollow`, it does not wait for vgroups to acknowledge a change that
@@ -175,7 +176,8 @@ function placeChildren(
   children: readonly NewChild[],
 ): { readonly places: TableAssignment; readonly children: readonly NewChild[] } {
   if (!isStateTableName(children[0]?.name ?? ''))
-    return { places: placeTables(context, db, children.length), children };
+    return { places: admitTables(context, db, children), children };
+  // State tables are never refused for memory: the tables whose rollups they hold exist already.
   const placed = placeStateTables(db, children);
   const runs = Array.from(placed, ([vgId, tables]) => ({ vgId, count: tables.length }));
   const fill = { room: db.room, current: db.current };

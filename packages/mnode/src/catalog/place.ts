@@ -25,6 +25,7 @@ import { firstChanges } from '../sdb/change-queue.ts';
 import { isHidden, shownVgroups, type DbState, type VgroupState } from '../sdb/db-state.ts';
 import { isSpread } from '../sdb/spread.ts';
 import { levelInForce } from '../sdb/state.ts';
+import { holdersOf } from '../sdb/vgroup-index.ts';
 
 export interface TableAssignment {
   /** `count` tables go to `vgId`, in this order. */
@@ -36,12 +37,27 @@ export interface TableAssignment {
   readonly refused: number;
 }
 
-/** Plans the vgroups for `count` new tables of `db`, without changing the state. */
-export function placeTables(context: Context, db: DbState, count: number): TableAssignment {
+/**
+ * Plans the vgroups for `count` new tables of `db`, without changing the state. It avoids the
+ * `fullDnodes`, which have no memory for the tables, if there are others.
+ */
+export function placeTables(
+  context: Context,
+  db: DbState,
+  count: number,
+  fullDnodes: ReadonlySet<number>,
+): TableAssignment {
+  const isAvoided = (vgroup: VgroupState): boolean =>
+    isUnreachable(context, db, vgroup) || isOn(vgroup, fullDnodes);
   const vgroups = shownVgroups(db);
   // Hidden vgroups are taken before new ones, so that creating and dropping tables opens no more vnodes.
-  const spare = db.vgroups.filter((one) => isHidden(one) && !isUnreachable(context, db, one));
-  const { plan, places } = planWithReplicas(context, db, count, spare.length);
+  const spare = db.vgroups.filter((one) => isHidden(one) && !isAvoided(one));
+  const { plan, places } = planWithReplicas(context, db, {
+    count,
+    spare: spare.length,
+    isAvoided,
+    fullDnodes,
+  });
   const added = places.map((replicas, i) => ({ vgId: stateOf(context).nextVgId + i, replicas }));
   const planned = [...vgroups, ...spare, ...added];
   const current = [...db.vgroups, ...added].indexOf(planned[plan.current]!);
@@ -60,6 +76,10 @@ export function placeTables(context: Context, db: DbState, count: number): Table
   };
 }
 
+function isOn(vgroup: VgroupState, dnodes: ReadonlySet<number>): boolean {
+  return dnodes.size > 0 && holdersOf(vgroup).some((id) => dnodes.has(id));
+}
+
 /** A new vgroup is known to have none, and its first change guards its tags. */
 function firstTagValues(context: Context, vgId: number): SdbRecord[] {
   if (levelInForce(stateOf(context)) < Level.tagHistories) return [];
@@ -75,6 +95,14 @@ function isUnreachable({ cluster }: Context, db: DbState, vgroup: VgroupState): 
   return !cluster.isAwaitingReports && unavailabilityOf(cluster, { db, vgroup }) !== undefined;
 }
 
+interface PlacementRequest {
+  readonly count: number;
+  /** The number of hidden vgroups that can be used again. */
+  readonly spare: number;
+  readonly isAvoided: (vgroup: VgroupState) => boolean;
+  readonly fullDnodes: ReadonlySet<number>;
+}
+
 /**
  * Plans the tables' vgroups and the replicas of each new vgroup beyond the `spare` ones. If too few
  * dnodes are connected for a new vgroup, the existing vgroups take the tables beyond their
@@ -84,18 +112,20 @@ function isUnreachable({ cluster }: Context, db: DbState, vgroup: VgroupState): 
 function planWithReplicas(
   context: Context,
   db: DbState,
-  count: number,
-  spare: number,
+  { count, spare, isAvoided, fullDnodes }: PlacementRequest,
 ): { readonly plan: Placement; readonly places: readonly number[][] } {
   const { cluster, config } = context;
   const { room } = db;
   const vgroups = shownVgroups(db);
   const current =
     shownVgroups({ vgroups: db.vgroups.slice(0, db.current) }).length % Math.max(1, vgroups.length);
-  const tables = vgroups.map((vgroup) => vgroup.tables);
+  // A vgroup on a full dnode counts as filled, so that another is added if the database may have one.
+  const tables = vgroups.map((one) =>
+    isOn(one, fullDnodes) ? Math.max(room, one.tables) : one.tables,
+  );
   const before = {
     tables,
-    isUnreachable: (at: number) => isUnreachable(context, db, vgroups[at]!),
+    isUnreachable: (at: number) => isAvoided(vgroups[at]!),
     room,
     current,
   };
@@ -113,14 +143,18 @@ function planWithReplicas(
     const target = { name: db.name, replica, isSpread: isSpread(db) };
     return planNewVgroups(cluster.planner.input(), { db: target, loads, least, candidates });
   };
-  const connected = usable.filter(({ id }) => !cluster.liveness.of(id).isDisconnected);
+  const connected = usable.filter(
+    ({ id }) => !cluster.liveness.of(id).isDisconnected && !fullDnodes.has(id),
+  );
   const withSpace = connected.filter(hasDiskSpace);
   const awaitingDisk = dnodesAwaitingDisk(cluster);
   const settled = withSpace.filter(({ id }) => !awaitingDisk.includes(id));
   const onConnected = (least: number): number[][] | undefined =>
     placesOn(settled, least) ?? placesOn(withSpace, least) ?? placesOn(connected, least);
   // A majority is enough only if there are dnodes for the other replicas, and they are known to be out.
-  const mayBeginPartly = !cluster.isAwaitingReports && maxReplicas(cluster) >= replica;
+  // A full dnode is not out, and would get its replica at once.
+  const mayBeginPartly =
+    !cluster.isAwaitingReports && maxReplicas(cluster) >= replica && fullDnodes.size === 0;
   const onMajority = (): number[][] | undefined =>
     mayBeginPartly ? onConnected(leastReplicas(db.options)) : undefined;
   // Overfilling is worth it only for vgroups that have all their replicas.

@@ -15,6 +15,7 @@ import {
 } from '@tdnode/common';
 import {
   notATableError,
+  schemaMemoryBytes,
   type AdminResult,
   type SdbRecord,
   type Session,
@@ -28,7 +29,8 @@ import { schemaOfTable, type DbState, type SchemaState } from '../sdb/db-state.t
 import { creatorRecords } from '../sdb/definitions.ts';
 import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';
-import { vgroupsFullError, placeTables } from './place.ts';
+import { admitSupertable, admitTables } from './admit-tables.ts';
+import { vgroupsFullError } from './place.ts';
 import { checkSupertableKeep, supertableKeep } from './supertable-keep.ts';
 import { checkTableOptions, checkTimestampTags, optionRecords } from './table-options.ts';
 import { rowLimitOf } from './row-limit.ts';
@@ -77,6 +79,7 @@ export async function createSupertable(
   requireWithinLimits(stateOf(context), [{ creator: creatorOf(stateOf(context), session) }]);
   const { keep: days } = statement;
   if (days !== undefined) checkSupertableKeep(db, days);
+  admitSupertable(context, { columns, tags });
   const record = schemaRecord(context, db, name, { columns, tags });
   const { uid } = record;
   const kept = days === undefined ? undefined : supertableKeep(context, db, { uid, days });
@@ -107,7 +110,8 @@ export async function createTable(
   if (db === undefined) return done;
   const creator = creatorOf(stateOf(context), session);
   requireWithinLimits(stateOf(context), [{ creator }]);
-  const places = placeTables(context, db, 1);
+  const schemaBytes = schemaMemoryBytes({ columns, tags: [] });
+  const places = admitTables(context, db, [{ name, tags: [], schemaBytes }]);
   const vgId = places.runs[0]?.vgId;
   if (vgId === undefined) throw vgroupsFullError(db);
   const record = schemaRecord(context, db, name, { columns, tags: [] });

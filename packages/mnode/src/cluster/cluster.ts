@@ -36,12 +36,14 @@ import { obstacleToExpiry, type Obstacle } from './obstacles.ts';
 import { Prober } from './prober.ts';
 import { RepairTimer } from './repair-timer.ts';
 import { streamDefinitions } from './stream-assignment.ts';
+import { TableMemory } from './table-memory.ts';
 import { MNODE_VGID, unavailabilityOf, findVgroup, lostOn, type ClusterView } from './view.ts';
 import { Shortages } from '../shortage/shortages.ts';
 
 export class Cluster implements ClusterView {
   readonly liveness: Liveness;
   readonly shortages: Shortages;
+  readonly tableMemory: TableMemory;
   readonly self: number;
   readonly admission: AdmissionController;
   readonly settings: SettingsKeeper;
@@ -87,6 +89,7 @@ export class Cluster implements ClusterView {
     this.joiningMnodes = new JoiningMnodes(context, this.liveness);
     this.repairTimer = new RepairTimer(context, this.liveness);
     this.shortages = new Shortages(this.liveness);
+    this.tableMemory = new TableMemory(context.sdb, this.liveness, clock);
     this.handicaps = new Handicaps(context, this);
     this.cacheLeases = new CacheLeases(context.sdb, clock);
     this.streams = new AssignedWork(this, () => streamDefinitions(this.state), streamsHash);

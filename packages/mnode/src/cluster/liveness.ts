@@ -35,6 +35,8 @@ export interface DnodeStatus {
   /** Its `minimalDataDirGB` and its number of engine threads, from `Level.spreading` on. */
   readonly reserveBytes?: number;
   readonly engines?: number;
+  /** From `Level.tableMemory` on. */
+  readonly memoryLimitBytes?: number | undefined;
   /** By vgId. */
   readonly vnodes: ReadonlyMap<number, VnodeReport>;
   /** The highest feature level that the dnode accepts; 0 before its first report. */
@@ -176,6 +178,7 @@ export class Liveness {
       load: report.load,
       disks: report.disks ?? [],
       ...report.capacity,
+      memoryLimitBytes: report.memoryLimitBytes,
       fitness: report.fitness,
       vnodes,
       featureLevel: levelOfVersion(report.version),

@@ -9,7 +9,9 @@ import type { SdbState } from '../sdb/state.ts';
 import type { Sought } from './search.ts';
 
 /** The name of a series' table, or the limit that refuses it. */
-export type PlannedTable = string | Extract<SeriesTable, { kind: 'overLimit' | 'overUserLimit' }>;
+export type PlannedTable =
+  | string
+  | Extract<SeriesTable, { kind: 'overLimit' | 'overUserLimit' | 'overMemory' }>;
 
 /** Plans the tables of new series: one for each, however many writers want it. */
 export class NewTables {

@@ -1,7 +1,8 @@
 import { ErrorCode, TaosError, refuseStateTable } from '@tdnode/common';
 import { NO_TAG_HASH, keepsTags, type SeriesRequest, type SeriesTable } from '@tdnode/contracts';
 import { addChildren } from '../catalog/child-tables.ts';
-import { awaitDelivery } from '../catalog/tables.ts';
+import { awaitDelivery, nameTaken } from '../catalog/tables.ts';
+import { TableMemoryError } from '../cluster/table-memory.ts';
 import { noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
 import { creatorOf } from '../rights/table-limits.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
@@ -94,7 +95,14 @@ export class SeriesRounds {
         .map(({ wanted }) => wanted.name),
     );
     const delivering = awaitDelivery(context, db, named);
-    const creating = children.length === 0 ? [] : addChildren(context, db, children, rowsFollow);
+    const refuse = (error: unknown): never[] => {
+      if (!(error instanceof TableMemoryError)) throw error;
+      // The requests go on, because their series that have tables must still get their rows.
+      for (const call of calls) refuseMissing(db, call, error.reason);
+      return [];
+    };
+    const creating =
+      children.length === 0 ? [] : addChildren(context, db, children, rowsFollow).catch(refuse);
     const [reason] = (await Promise.all([delivering, creating])).flat();
     // A vgroup that has not received its new table cannot take the rows that follow.
     if (reason !== undefined) throw reason;
@@ -140,6 +148,13 @@ function passing(calls: readonly Call[], step: (call: Call) => unknown): Call[] 
 
 function needsSearch({ wanted, supertable }: Sought): boolean {
   return wanted.tagHash !== NO_TAG_HASH && supertable.tables > 0;
+}
+
+function refuseMissing(db: DbState, call: Call, reason: string): void {
+  const refusal = { kind: 'overMemory', reason } as const;
+  call.planned = call.planned.map((table) =>
+    typeof table === 'string' && !nameTaken(db, table) ? refusal : table,
+  );
 }
 
 function isComplete({ planned }: Call): boolean {

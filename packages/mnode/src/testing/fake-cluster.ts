@@ -74,6 +74,7 @@ export class FakeDnode {
   load: HostLoad = { cpu: 0, memory: 0, disk: 0, bandwidth: 0 };
   disks: readonly DiskReport[] = [];
   capacity: StatusReport['capacity'];
+  memoryLimitBytes: number | undefined;
   parameters: ClusterParameters = defaultParameters;
   lastResponse: StatusResponse | undefined;
   readonly endPoint: string;
@@ -99,7 +100,10 @@ export class FakeCluster {
   /** Receives the metadata changes, with one vnode per vgroup. */
   readonly vnodes = new FakeVnodes();
   /** What the vnodes of a vgroup report as their size and stored rows, by vgId. */
-  readonly loads = new Map<number, Partial<Pick<VnodeReport, 'storage' | 'rows'>>>();
+  readonly loads = new Map<
+    number,
+    Partial<Pick<VnodeReport, 'storage' | 'rows' | 'tableMemory'>>
+  >();
   /** Fraction of commands that are lost. */
   lossRate = 0;
   /** Incremented at each mnode restart. Commands from an earlier generation are lost. */
@@ -246,6 +250,7 @@ export class FakeCluster {
       load,
       disks,
       ...(dnode.capacity && { capacity: dnode.capacity }),
+      ...(dnode.memoryLimitBytes !== undefined && { memoryLimitBytes: dnode.memoryLimitBytes }),
       parameters,
       vnodes,
     };

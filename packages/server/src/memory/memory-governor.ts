@@ -58,6 +58,10 @@ export class MemoryGovernor {
     this.#limits = this.ledger.limits = caps;
   }
 
+  get limitBytes(): number {
+    return this.#options.caps.total;
+  }
+
   /** Starts periodic adjustment, without keeping the process alive. */
   start(): void {
     if (this.#options.resident() === undefined)

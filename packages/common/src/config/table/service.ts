@@ -38,7 +38,7 @@ export const serviceParameters = {
     0,
     1_000_000_000,
     'server',
-    "The memory of the whole dnode, shared by memtables, caches and queries; at least 256. Near it, memtables are flushed early, caches shrink and writes wait. 0: the cgroup's limit less an eighth (at most 256 MB), or three quarters of the host's memory if that is less.",
+    "The memory of the whole dnode, shared by memtables, caches and queries; at least 256. Near it, memtables are flushed early, caches shrink, writes wait and new tables are refused. 0: the cgroup's limit less an eighth (at most 256 MB), or three quarters of the host's memory if that is less.",
     'MB',
   ),
   queryBufferSize: int32(

@@ -14,6 +14,7 @@ import {
   tagHashOf,
   type DbMeta,
   type SeriesGroup,
+  type SeriesTable,
   type Session,
 } from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
@@ -72,11 +73,14 @@ export interface UnresolvedSeries {
 /** The maximum number of names in one call to the mnode. */
 const TABLES_PER_CALL = 5000;
 
+/** The refusals of series that `seriesOverLimit` counts. */
+const LIMITS = new Set<SeriesTable['kind']>(['overLimit', 'overUserLimit', 'overMemory']);
+
 /** Does the catalog work of one request, with its user's rights, and remembers what failed. */
 export class PointCatalog {
   /** Statements that the mnode refused, with the reason. Another request may have made the same change first. */
   readonly failedStatements = new Map<string, string>();
-  /** The number of series that `smlMaxSeries` or `max_tables` has refused. */
+  /** The number of series that `smlMaxSeries`, `max_tables` or `memoryLimit` has refused. */
   seriesOverLimit = 0;
   readonly isDryRun: boolean;
   readonly #createsDatabase: boolean;
@@ -199,7 +203,7 @@ export class PointCatalog {
         const ordinal = series[nth]!.series;
         if (table.kind !== 'table') {
           this.#refusedSeries.set(ordinal, refusalOf(table, request, name, wanted.name));
-          if (table.kind === 'overLimit' || table.kind === 'overUserLimit') this.seriesOverLimit++;
+          if (LIMITS.has(table.kind)) this.seriesOverLimit++;
           return;
         }
         known.series.resolve(ordinal, table.uid, table.vgId, wanted.tagHash);
