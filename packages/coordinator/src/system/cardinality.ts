@@ -1,5 +1,5 @@
 /** The tables of `information_schema` that show what makes the series: supertables, and their tags. */
-import { ErrorCode, TaosError, mayAccess, vectorValue } from '@tdnode/common';
+import { ErrorCode, TaosError, mayAccess, vectorValue, type Column } from '@tdnode/common';
 import type { TableMeta } from '@tdnode/contracts';
 import { build } from '@tdnode/sql';
 import {
@@ -14,6 +14,8 @@ import {
 } from './system-table.ts';
 
 const TAG_NAME_BYTES = 65;
+/** A select keeps the distinct values in memory, so a large supertable gets one for each tag. */
+const VALUES_PER_SELECT = 200_000;
 
 const supertableColumns = [
   text('db_name', DB_NAME_BYTES),
@@ -44,31 +46,36 @@ async function* tagPages(scan: Scan): AsyncGenerator<Row[]> {
       const [supertable] = await scan.mnodeWith('tags').tables(db, [name]);
       // It was dropped since it was listed, or the user may not read its tags.
       if (supertable === undefined) continue;
-      for (const { name: tag } of supertable.schema.tags) {
-        if (!narrowing.allows('tag_name', tag)) continue;
-        const isCounted = scan.needs('distinct_values');
-        const count = isCounted
-          ? await countValues(scan, supertable, tag).catch(noneIfUnreadable)
-          : null;
-        yield [{ ...row, tag_name: tag, distinct_values: count }];
+      const tags = supertable.schema.tags.filter((tag) => narrowing.allows('tag_name', tag.name));
+      const tagsPerSelect = Math.ceil(VALUES_PER_SELECT / Math.max(1, Number(row['tables'])));
+      for (let from = 0; from < tags.length; from += tagsPerSelect) {
+        const some = tags.slice(from, from + tagsPerSelect);
+        const counts = scan.needs('distinct_values')
+          ? await countValues(scan, supertable, some).catch(noneIfUnreadable)
+          : [];
+        yield some.map((tag, at) => ({ ...row, tag_name: tag.name, distinct_values: counts[at] }));
       }
     }
 }
 
-/** Reads one tag of every child table, and no rows. One tag at a time takes the least memory. */
-async function countValues(scan: Scan, supertable: TableMeta, tag: string): Promise<number> {
-  const value = build.column(tag);
-  const values = build.select([value], build.table(supertable), { tagsOnly: true });
-  const count = { ...build.call('count', value), distinct: true } as const;
-  let total = 0;
-  for await (const batch of await scan.select(build.select([count], build.subquery(values, 't'))))
-    if (batch.rows > 0) total = Number(vectorValue(batch.columns[0]!, 0));
-  return total;
+/** Reads these tags of every child table, and no rows. */
+async function countValues(
+  scan: Scan,
+  supertable: TableMeta,
+  tags: readonly Column[],
+): Promise<number[]> {
+  const values = build.columns(tags);
+  const source = build.select(values, build.table(supertable), { tagsOnly: true });
+  const items = values.map((value) => ({ ...build.call('count', value), distinct: true as const }));
+  let counts = tags.map(() => 0);
+  for await (const batch of await scan.select(build.select(items, build.subquery(source, 't'))))
+    if (batch.rows > 0) counts = batch.columns.map((column) => Number(vectorValue(column, 0)));
+  return counts;
 }
 
 /** A supertable that is dropped meanwhile, or whose rows the user may not read, must not fail the others. */
-function noneIfUnreadable(error: unknown): null {
+function noneIfUnreadable(error: unknown): number[] {
   const code = error instanceof TaosError ? error.code : undefined;
-  if (code === ErrorCode.MND_INVALID_TABLE_NAME || code === ErrorCode.MND_NO_RIGHTS) return null;
+  if (code === ErrorCode.MND_INVALID_TABLE_NAME || code === ErrorCode.MND_NO_RIGHTS) return [];
   throw error;
 }
