@@ -5,7 +5,7 @@ import {
   type FileSystem,
   type Logger,
 } from '@tdnode/common';
-import { segmentVersion } from './format.ts';
+import { SEGMENT_HEADER_BYTES, segmentVersion } from './format.ts';
 import { SegmentIndex } from './segment-index.ts';
 import { readSegment, scanSegment, type SegmentScan } from './segment-reader.ts';
 
@@ -40,6 +40,23 @@ export interface Recovered {
   readonly lastBytes: number;
 }
 
+/** The options of `recoverLog`. */
+export interface RecoveryOptions {
+  readonly logger: Logger;
+  /** Versions up to this one are flushed, so the log need not contain them. Default: 0. */
+  readonly flushedVersion?: number;
+  /**
+   * Whether opening keeps the segments that end at or before `flushedVersion`, for readers such as
+   * an archive that may still need them.
+   */
+  readonly keepsFlushed?: boolean;
+  /**
+   * Gets the valid records of each segment in turn, for `verifiedRecordsIn`, which spares a second
+   * read of the files. It owns their buffer.
+   */
+  readonly onRecords?: ((records: Uint8Array<ArrayBuffer>) => void) | undefined;
+}
+
 /**
  * Determines which part of a log is valid when it is opened. See "Recovery" in
  * docs/internals/formats/wal.md.
@@ -54,9 +71,7 @@ export interface Recovered {
 export function recoverLog(
   fs: FileSystem,
   folder: string,
-  flushedVersion: number,
-  logger: Logger,
-  keepsFlushed = false,
+  { logger, flushedVersion = 0, keepsFlushed = false, onRecords }: RecoveryOptions,
 ): Recovered {
   const segments = dropFlushed(fs, folder, keepsFlushed ? -1 : flushedVersion);
   const first = segments[0];
@@ -69,7 +84,7 @@ export function recoverLog(
   let lastBytes = 0;
   const valid: IndexedSegment[] = [];
   for (let i = 0; i < segments.length; i++) {
-    const scan = scanOne(fs, segments[i]!, lastVersion);
+    const scan = scanOne(fs, segments[i]!, lastVersion, onRecords);
     knownSynced = Math.max(knownSynced, scan.knownSynced);
     lastVersion = scan.lastVersion;
     lastTime = Math.max(lastTime, scan.lastTime);
@@ -122,11 +137,19 @@ function dropFlushed(fs: FileSystem, folder: string, flushedVersion: number): Se
 }
 
 /** Scans a segment that must start directly after `lastVersion`. */
-export function scanOne(fs: FileSystem, segment: SegmentInfo, lastVersion: number): SegmentScan {
+export function scanOne(
+  fs: FileSystem,
+  segment: SegmentInfo,
+  lastVersion: number,
+  onRecords?: RecoveryOptions['onRecords'],
+): SegmentScan {
   const bytes = readSegment(fs, segment.path);
   const scan = scanSegment(bytes, segment.firstVersion);
-  freeBuffers([bytes]);
-  if (segment.firstVersion === lastVersion + 1) return scan;
+  const isNext = segment.firstVersion === lastVersion + 1;
+  if (isNext && onRecords !== undefined)
+    onRecords(bytes.subarray(SEGMENT_HEADER_BYTES, scan.goodBytes));
+  else freeBuffers([bytes]);
+  if (isNext) return scan;
   const bad = `segment begins with version ${segment.firstVersion} where ${lastVersion + 1} was expected`;
   const index = new SegmentIndex(segment.firstVersion);
   return { ...scan, goodBytes: 0, lastVersion, bad, index };

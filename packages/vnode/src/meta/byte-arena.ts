@@ -52,7 +52,7 @@ export class ByteArena {
       this.#end = chunks.length * CHUNK_BYTES;
       chunks.push(new Uint8Array(CHUNK_BYTES));
     } else if (chunks.length === 1 && needed > chunks[0]!.length) {
-      const grown = new Uint8Array(Math.min(CHUNK_BYTES, Math.ceil(needed * 1.5)));
+      const grown = new Uint8Array(Math.min(CHUNK_BYTES, needed * 2));
       grown.set(chunks[0]!);
       chunks[0] = grown;
     }

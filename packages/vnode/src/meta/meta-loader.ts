@@ -9,6 +9,8 @@ import { Meta } from './meta.ts';
  */
 export const MetaRecord = { piece: 1, lastPiece: 2, changes: 3 } as const;
 
+type MetaLogRecord = Pick<LogRecord, 'version' | 'type' | 'payload'>;
+
 /** A delete from the meta log, used to rebuild a lost manifest. */
 export interface LoadedDelete {
   readonly version: number;
@@ -29,21 +31,26 @@ export class MetaLoader {
   /** Deletes of rows after the checkpoint, ascending. */
   readonly deletes: LoadedDelete[] = [];
   readonly #folder: string;
-  #pieces: LogRecord[] = [];
+  #pieces: MetaLogRecord[] = [];
   #hasSeenRecord = false;
 
   constructor(folder: string) {
     this.#folder = folder;
   }
 
+  /** Whether it holds the pieces of an incomplete checkpoint. It keeps no other bytes of a record. */
+  get awaitsPieces(): boolean {
+    return this.#pieces.length > 0;
+  }
+
   /** Applies the next record. Throws CorruptionError. */
-  add(record: LogRecord): void {
+  add(record: MetaLogRecord): void {
     const steps = this.addInSteps(record);
     while (steps.next().done !== true);
   }
 
   /** Like `add`, but yields after each piece and each change. */
-  *addInSteps(record: LogRecord): Generator<void, void> {
+  *addInSteps(record: MetaLogRecord): Generator<void, void> {
     const isFirst = !this.#hasSeenRecord;
     this.#hasSeenRecord = true;
     if (record.type === MetaRecord.changes) {
@@ -61,9 +68,12 @@ export class MetaLoader {
 
   *#addCheckpoint(): Generator<void, void> {
     this.meta = new Meta();
+    const { tables } = this.meta;
     this.changesBytes = 0;
     this.checkpointBytes = 0;
-    for (const { payload } of this.#pieces) {
+    for (const [at, { payload }] of this.#pieces.entries()) {
+      // Pieces have about equal sizes, so the first tells how many tables follow.
+      if (at === 1) tables.reserve(Math.min(tables.end, tables.size * this.#pieces.length));
       this.checkpointBytes += payload.length;
       this.version = this.#addPiece(payload);
       yield;
@@ -152,7 +162,7 @@ function skipBytes(reader: ByteReader): number {
  * Whether `piece` starts a new checkpoint, because the checkpoint that began with `first` was
  * interrupted. It does if it has another version, or contains schemas, which only first pieces do.
  */
-function isNewCheckpoint(first: LogRecord, piece: LogRecord): boolean {
+function isNewCheckpoint(first: MetaLogRecord, piece: MetaLogRecord): boolean {
   const reader = new ByteReader(piece.payload);
   const version = reader.f64();
   reader.u32();

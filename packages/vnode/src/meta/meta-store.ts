@@ -14,8 +14,8 @@ import {
   UNFINISHED_SUFFIX,
   checkLog,
   recordBytes,
+  verifiedRecordsIn,
   type LogOptions,
-  type LogRecord,
 } from '@tdnode/wal';
 import { checkpointPieces } from './meta-checkpoint.ts';
 import { MetaLoader, MetaRecord } from './meta-loader.ts';
@@ -87,9 +87,14 @@ export class MetaStore {
     this.#logger = options.logger;
     for (const name of fs.list(folder))
       if (name.endsWith(UNFINISHED_SUFFIX)) fs.unlink(`${folder}/${name}`);
-    this.#log = openMetaLog(fs, folder, options);
+    const loader = options.loaded ?? new MetaLoader(folder);
+    const load = (records: Uint8Array<ArrayBuffer>): void => {
+      for (const record of verifiedRecordsIn(records)) loader.add(record);
+      // The checkpoint of an older release may go on in the next segment.
+      if (!loader.awaitsPieces) freeBuffers([new Uint8Array(records.buffer)]);
+    };
+    this.#log = openMetaLog(fs, folder, options, options.loaded === undefined ? load : undefined);
     this.#lastSyncedRecord = this.#log.lastVersion;
-    const loader = options.loaded ?? this.#load(folder);
     this.meta = loader.meta;
     this.#version = loader.version;
     this.#changesBytes = loader.changesBytes;
@@ -119,17 +124,6 @@ export class MetaStore {
     }
     this.#log = log;
     this.#logger.warn('VND', `${folder}: rewritten after a disk failure`);
-  }
-
-  #load(folder: string): MetaLoader {
-    const loader = new MetaLoader(folder);
-    try {
-      this.#log.read(0, (record) => loader.add(record));
-      return loader;
-    } catch (error) {
-      this.#log.close();
-      throw error;
-    }
   }
 
   /** All changes up to this WAL version are durable in the meta log. */
@@ -354,22 +348,22 @@ export function* loadMeta(
   folder: string,
   options: MetaStoreOptions,
 ): Generator<void, MetaLoader> {
-  const records: LogRecord[] = [];
-  const log = openMetaLog(fs, folder, options);
-  try {
-    yield;
-    log.read(0, (record) => records.push(record));
-  } finally {
-    log.close();
-  }
+  const segments: Uint8Array<ArrayBuffer>[] = [];
+  openMetaLog(fs, folder, options, (records) => segments.push(records)).close();
   const loader = new MetaLoader(folder);
-  for (const record of records) yield* loader.addInSteps(record);
+  for (const records of segments)
+    for (const record of verifiedRecordsIn(records)) yield* loader.addInSteps(record);
   return loader;
 }
 
-function openMetaLog(fs: FileSystem, folder: string, { clock, logger }: MetaStoreOptions): Log {
+function openMetaLog(
+  fs: FileSystem,
+  folder: string,
+  { clock, logger }: MetaStoreOptions,
+  onRecords?: LogOptions['onRecords'],
+): Log {
   const flushedVersion = versionBeforeMetaLog(fs, folder);
-  return Log.open(fs, folder, { clock, logger, flushedVersion });
+  return Log.open(fs, folder, { clock, logger, flushedVersion, onRecords });
 }
 
 /**

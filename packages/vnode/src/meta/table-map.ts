@@ -203,6 +203,12 @@ export class TableMap {
     if (this.#garbage > before) this.#compactIfWasteful();
   }
 
+  /** Makes room for about this many tables in all, so that loading them neither copies nor rehashes. */
+  reserve(tables: number): void {
+    if (tables > this.#uids.length) this.#grow(tables);
+    if (tables * 2 > this.#buckets.length) this.#rebuild(tables * 2);
+  }
+
   /** Raises `end`. The skipped tids belonged to dropped tables. */
   skipTo(end: number): void {
     this.#end = Math.max(this.#end, end);
@@ -271,12 +277,12 @@ export class TableMap {
   }
 
   /**
-   * Rebuilds the hash table at most a quarter full, so that the live tables can double before the
-   * next rebuild.
+   * Rebuilds the hash table, by default at most a quarter full, so that the live tables can double
+   * before the next rebuild.
    */
-  #rebuild(): void {
+  #rebuild(minBuckets = this.#live * 4): void {
     let buckets = 128;
-    while (buckets < this.#live * 4) buckets *= 2;
+    while (buckets < minBuckets) buckets *= 2;
     freeBuffers([this.#buckets]);
     this.#buckets = new Uint32Array(buckets);
     this.#usedBuckets = 0;
