@@ -7,7 +7,8 @@ import type { SegmentEntry, TimeRange } from '../manifest/manifest.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import type { FlushedTombstones } from '../manifest/tombstones.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
-import { walkFile, type FileVisitor, type TableOwners, type TableSpan } from './file-usage.ts';
+import { walkFile, type FileVisitor, type TableSpan } from './file-usage.ts';
+import type { TableOwners } from './table-owners.ts';
 import type { TableState, TableStates } from './table-states.ts';
 
 /** Bounds the memory of a measurement. */
@@ -124,11 +125,11 @@ class SpaceCounter implements FileVisitor {
   }
 
   addWhole({ tidFirst, tidLast, tsFirst, tsLast }: TableSpan, bytes: number): boolean {
-    if (this.#owners === undefined) return false;
-    const { owner, sameFrom } = this.#owners;
-    if (sameFrom[tidLast]! > tidFirst || owner[tidFirst] === Owner.mixed) return false;
+    if (this.#owners?.isUniform(tidFirst, tidLast) !== true) return false;
+    const owner = this.#owners.ownerOf(tidFirst);
+    if (owner === Owner.mixed) return false;
     this.#bytes.all += bytes;
-    if (owner[tidFirst] === Owner.purged) this.#bytes.garbage += bytes;
+    if (owner === Owner.purged) this.#bytes.garbage += bytes;
     else this.#addStored(this.#rules.states.of(tidFirst), bytes, tsFirst, tsLast);
     return true;
   }

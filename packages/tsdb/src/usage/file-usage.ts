@@ -6,6 +6,7 @@ import type { RunDirectory } from '../segment/run-directory.ts';
 import { HEADER_BYTES } from '../segment/segment-format.ts';
 import type { SegmentInfo } from '../segment/segment-types.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
+import type { TableOwners } from './table-owners.ts';
 
 /** What some tables take. Deleted and overwritten rows count until they are compacted. */
 export interface Usage {
@@ -18,13 +19,6 @@ export interface Usage {
 
 /** By owner: any number under which the caller adds tables up. */
 export type UsageByOwner = Map<number, Usage>;
-
-/** Both arrays are indexed by tid. */
-export interface TableOwners {
-  readonly owner: Float64Array;
-  /** The lowest tid from which all up to this one have the same owner. */
-  readonly sameFrom: Uint32Array;
-}
 
 /** The entry of an owner, which is added if it is missing. */
 export function usageOf(usages: UsageByOwner, owner: number): Usage {
@@ -93,21 +87,22 @@ function walkPage(page: IndexPage, visitor: FileVisitor): void {
 /** Reads only the index pages that may have several owners. Throws CorruptionError. */
 export function* measureFile(
   file: SegmentFile,
-  { owner, sameFrom }: TableOwners,
+  owners: TableOwners,
 ): Generator<void, UsageByOwner> {
   const usages: UsageByOwner = new Map();
   yield* walkFile(file, {
     addWhole({ tidFirst, tidLast, rows }, bytes) {
-      if (sameFrom[tidLast]! > tidFirst) return false;
-      const usage = usageOf(usages, owner[tidFirst]!);
+      if (!owners.isUniform(tidFirst, tidLast)) return false;
+      const usage = usageOf(usages, owners.ownerOf(tidFirst));
       usage.rows += rows;
       usage.bytes += bytes;
       return true;
     },
     addBlock({ page: { runs }, tidFirst }, own, bytesPerRow) {
-      const isShared = own.some((run) => owner[runs.tid[run]!] !== owner[tidFirst]);
+      const firstOwner = owners.ownerOf(tidFirst);
+      const isShared = own.some((run) => owners.ownerOf(runs.tid[run]!) !== firstOwner);
       for (const run of own) {
-        const usage = usageOf(usages, owner[runs.tid[run]!]!);
+        const usage = usageOf(usages, owners.ownerOf(runs.tid[run]!));
         const bytes = runs.rows[run]! * bytesPerRow;
         usage.rows += runs.rows[run]!;
         usage.bytes += bytes;

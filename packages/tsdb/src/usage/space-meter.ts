@@ -12,9 +12,8 @@ import {
   type FileSpace,
   type SpaceRules,
 } from './file-space.ts';
-import type { TableOwners } from './file-usage.ts';
+import { TableOwners } from './table-owners.ts';
 import { ALL_LIVE, type TableStates } from './table-states.ts';
-import { listOwners } from './usage-meter.ts';
 
 /** Rows expire without any event, so a pass is also due after this long. */
 const REFRESH_MS = 10_000;
@@ -208,7 +207,8 @@ export class SpaceMeter {
       const readsAll = known?.space.hasDroppedColumns === true || this.awaitsInspection(entry);
       const mayHaveGarbage = deleteVersion !== undefined || entry.seq < this.#droppedBelow;
       if (!known && !readsAll && !mayHaveGarbage && entry.info.tsFirst >= uniformFrom) continue;
-      if (!readsAll) owners ??= yield* listOwners(files.files, (tid) => spaceOwnerOf(rules, tid));
+      if (!readsAll)
+        owners ??= yield* TableOwners.of(files.files, (tid) => spaceOwnerOf(rules, tid));
       const space = yield* this.#measure(file, rules, readsAll ? undefined : owners);
       measured.set(entry.seq, { space, basis, deleteVersion });
       hasMeasured = true;

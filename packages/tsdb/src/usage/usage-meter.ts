@@ -1,10 +1,8 @@
-import { crc32 } from 'node:zlib';
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import type { MemTable } from '../memtable/memtable.ts';
-import { measureFile, usageOf, type TableOwners, type UsageByOwner } from './file-usage.ts';
+import { measureFile, usageOf, type UsageByOwner } from './file-usage.ts';
+import { TABLES_PER_STEP, TableOwners } from './table-owners.ts';
 
-/** The tables that are visited between two yields. */
-const TABLES_PER_STEP = 4096;
 /** The most pairs of a file and an owner whose usage is kept, at about 100 bytes each. */
 const MAX_KEPT_USAGES = 20_000;
 
@@ -26,7 +24,7 @@ export class UsageMeter {
   ): Generator<void, UsageByOwner> {
     const totals: UsageByOwner = new Map();
     for (const memtable of memtables) yield* addUnflushed(totals, memtable, ownerOf);
-    const owners = yield* listOwners(files, ownerOf);
+    const owners = yield* TableOwners.of(files, ownerOf);
     const known = this.#knownFor(owners);
     let pairs = 0;
     for (const file of files) {
@@ -40,29 +38,14 @@ export class UsageMeter {
     return totals;
   }
 
-  #knownFor({ owner }: TableOwners): WeakMap<SegmentFile, UsageByOwner> {
+  #knownFor(owners: TableOwners): WeakMap<SegmentFile, UsageByOwner> {
     // New tables have higher tids than any in the known files, and outdate nothing.
-    if (crc32(owner.subarray(0, this.#tidEnd)) !== this.#ownersCrc) this.#known = new WeakMap();
-    this.#tidEnd = owner.length;
-    this.#ownersCrc = crc32(owner);
+    if (owners.end < this.#tidEnd || owners.checksum(this.#tidEnd) !== this.#ownersCrc)
+      this.#known = new WeakMap();
+    this.#tidEnd = owners.end;
+    this.#ownersCrc = owners.checksum(owners.end);
     return this.#known;
   }
-}
-
-/** Lists the owners of all tids that the files may have. */
-export function* listOwners(
-  files: readonly SegmentFile[],
-  ownerOf: (tid: number) => number,
-): Generator<void, TableOwners> {
-  const tidEnd = files.reduce((end, { entry }) => Math.max(end, entry.info.tidLast + 1), 0);
-  const owner = new Float64Array(tidEnd);
-  const sameFrom = new Uint32Array(tidEnd);
-  for (let tid = 1; tid < tidEnd; tid++) {
-    owner[tid] = ownerOf(tid);
-    sameFrom[tid] = owner[tid] === owner[tid - 1] ? sameFrom[tid - 1]! : tid;
-    if (tid % TABLES_PER_STEP === 0) yield;
-  }
-  return { owner, sameFrom };
 }
 
 function* addUnflushed(
