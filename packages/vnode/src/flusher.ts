@@ -150,6 +150,8 @@ export class Flusher {
       this.#tryFinish();
     }
     if (this.#needsWalTrim) this.#trimWal();
+    // A shutdown follows, which would abandon the checkpoint that shortens the next start.
+    this.#host.metaStore.runSlice(Infinity);
   }
 
   get #isDue(): boolean {

@@ -26,13 +26,15 @@ const PIECES_AT_ONCE = 4;
 
 /** Options of `MetaStore.open`. */
 export interface MetaStoreOptions extends Pick<LogOptions, 'clock' | 'logger'> {
-  /** Minimum bytes of changes before a new checkpoint is written. Default: 4 MiB. */
+  /** The bytes of changes that are worth a flush without rows. Default: 4 MiB. */
   readonly changesBytesMin?: number;
   /** The result of `loadMeta`, if the folder has not changed since. */
   readonly loaded?: MetaLoader | undefined;
 }
 
 const CHANGES_BYTES_MIN = 4 * 1024 * 1024;
+/** Fewer changes than this, or than `changesBytesMin`, get no checkpoint. Tables load faster from one. */
+const CHECKPOINT_BYTES_MIN = 1024 * 1024;
 
 /** The bytes that precede a saved change, at most: its version and its length. */
 const ENTRY_BYTES = 16;
@@ -98,7 +100,7 @@ export class MetaStore {
     this.meta = loader.meta;
     this.#version = loader.version;
     this.#changesBytes = loader.changesBytes;
-    this.#changesBytesMax = Math.max(this.#changesBytesMin, loader.checkpointBytes);
+    this.#changesBytesMax = this.#changesBytesAfter(loader.checkpointBytes);
   }
 
   /**
@@ -334,8 +336,13 @@ export class MetaStore {
   *#checkpointSteps(version: number): Generator<void, void> {
     yield* this.#log.replaceBy(checkpointPieces(this.meta, version));
     this.#lastSyncedRecord = this.#log.lastVersion;
-    this.#changesBytesMax = Math.max(this.#changesBytesMin, this.#log.sizeBytes);
+    this.#changesBytesMax = this.#changesBytesAfter(this.#log.sizeBytes);
     this.#changesBytes = 0;
+  }
+
+  /** The changes that may follow a checkpoint of this size before the next is due. */
+  #changesBytesAfter(checkpointBytes: number): number {
+    return Math.max(checkpointBytes, Math.min(this.#changesBytesMin, CHECKPOINT_BYTES_MIN));
   }
 }
 
