@@ -41,3 +41,19 @@ test('tables that come and go reuse the same slots', () => {
   }
   expect(slots.end).toBeLessThan(200);
 });
+
+test('tids that come and go leave nothing behind, and earlier ones can still be added', () => {
+  const slots = new TidSlots();
+  for (let tid = 1; tid <= 200_000; tid++) {
+    slots.add(tid);
+    slots.remove(tid - 100);
+  }
+  expect(slots.byteSize).toBeLessThan(200);
+  const kept = slots.of(199_950);
+  const earlier = [150_000, 70, 3, 900_000];
+  const added = earlier.map((tid) => slots.add(tid));
+  expect([199_950, ...earlier].map((tid) => slots.copy().of(tid))).toEqual([kept, ...added]);
+  const tids: number[] = [];
+  slots.forEach((tid) => tids.push(tid));
+  expect([tids.length, ...tids.slice(0, 4)]).toEqual([104, 3, 70, 150_000, 199_901]);
+});

@@ -1,5 +1,3 @@
-import { grownInt32 } from './memtable/grow.ts';
-
 /** A page is 32 consecutive tids, so that its members are the bits of one integer. */
 const PAGE_BITS = 5;
 const PAGE_TIDS = 1 << PAGE_BITS;
@@ -11,9 +9,11 @@ export const NO_SLOT = 0;
 /**
  * Gives tables their positions (slots) in arrays. Tids are never reused, so an array indexed by tid
  * would grow with every table that has ever existed. Here a page takes slots only while it has a
- * member, and otherwise eight bytes.
+ * member. An empty one takes eight bytes, or nothing once all pages before it are empty too.
  */
 export class TidSlots {
+  /** The page that `#members` and `#starts` begin with. */
+  #firstPage = 0;
   /** By page: a bit for each member, and the first slot. */
   #members = new Int32Array(2);
   #starts = new Int32Array(2);
@@ -32,24 +32,27 @@ export class TidSlots {
 
   /** The slot of a tid, or `NO_SLOT`. */
   of(tid: number): number {
-    const page = tid >>> PAGE_BITS;
+    const page = (tid >>> PAGE_BITS) - this.#firstPage;
     const at = tid & IN_PAGE;
-    if (page >= this.#members.length || ((this.#members[page]! >> at) & 1) === 0) return NO_SLOT;
-    return this.#starts[page]! + at;
+    if (page < 0 || page >= this.#members.length) return NO_SLOT;
+    return ((this.#members[page]! >> at) & 1) === 0 ? NO_SLOT : this.#starts[page]! + at;
   }
 
   /** Returns a tid's slot, after giving it one if needed. That may have been a removed tid's. */
   add(tid: number): number {
-    const page = tid >>> PAGE_BITS;
+    const number = tid >>> PAGE_BITS;
+    if (number < this.#firstPage || number >= this.#firstPage + this.#members.length)
+      this.#cover(number);
+    const page = number - this.#firstPage;
     const at = tid & IN_PAGE;
-    if (page >= this.#members.length || this.#members[page] === 0) this.#addPage(page);
+    if (this.#members[page] === 0) this.#addPage(page);
     this.#members[page]! |= 1 << at;
     return this.#starts[page]! + at;
   }
 
   remove(tid: number): void {
     if (this.of(tid) === NO_SLOT) return;
-    const page = tid >>> PAGE_BITS;
+    const page = (tid >>> PAGE_BITS) - this.#firstPage;
     this.#members[page]! &= ~(1 << (tid & IN_PAGE));
     if (this.#members[page] === 0) this.#freeStarts.push(this.#starts[page]!);
   }
@@ -59,12 +62,13 @@ export class TidSlots {
     for (let page = 0; page < this.#members.length; page++) {
       const start = this.#starts[page]!;
       for (let at = 0, rest = this.#members[page]!; rest !== 0; at++, rest >>>= 1)
-        if ((rest & 1) === 1) visit(page * PAGE_TIDS + at, start + at);
+        if ((rest & 1) === 1) visit((this.#firstPage + page) * PAGE_TIDS + at, start + at);
     }
   }
 
   copy(): TidSlots {
     const copy = new TidSlots();
+    copy.#firstPage = this.#firstPage;
     copy.#members = this.#members.slice();
     copy.#starts = this.#starts.slice();
     copy.#freeStarts = this.#freeStarts.slice();
@@ -72,13 +76,29 @@ export class TidSlots {
     return copy;
   }
 
+  /** Moves to arrays that have the pages in use and this one, with as much room again on its side. */
+  #cover(number: number): void {
+    const from = Math.max(0, this.#members.findIndex(isUsed));
+    const to = this.#members.findLastIndex(isUsed) + 1;
+    const members = this.#members.subarray(from, to);
+    const starts = this.#starts.subarray(from, to);
+    const firstUsed = members.length === 0 ? number : this.#firstPage + from;
+    const low = Math.min(number, firstUsed);
+    const pages = Math.max(number + 1, firstUsed + members.length) - low;
+    this.#firstPage = number < firstUsed ? Math.max(0, low - pages) : low;
+    this.#members = new Int32Array(2 * pages);
+    this.#starts = new Int32Array(2 * pages);
+    this.#members.set(members, firstUsed - this.#firstPage);
+    this.#starts.set(starts, firstUsed - this.#firstPage);
+  }
+
   #addPage(page: number): void {
-    if (page >= this.#members.length) {
-      this.#members = grownInt32(this.#members, page + 1);
-      this.#starts = grownInt32(this.#starts, page + 1);
-    }
     const start = this.#freeStarts.pop() ?? this.#end;
     this.#starts[page] = start;
     this.#end = Math.max(this.#end, start + PAGE_TIDS);
   }
+}
+
+function isUsed(members: number): boolean {
+  return members !== 0;
 }

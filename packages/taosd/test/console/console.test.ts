@@ -691,7 +691,7 @@ test('no page has a serious accessibility violation', async () => {
     await look(name);
   }
   await page.evaluate("location.assign('#query/supertable?db=d&name=s')");
-  await page.getByRole('group', { name: 'Tables' }).waitFor();
+  await page.getByRole('group', { name: 'Tables', exact: true }).waitFor();
   await look('supertable');
   expect(found).toEqual([]);
 });
