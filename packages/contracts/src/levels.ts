@@ -289,6 +289,8 @@ export const Level = {
   stagedUndrops: 40,
   /** System tables get a database's tables from the mnode in pages. */
   tablePages: 40,
+  /** Dnodes report the memory of their tables, and the mnode refuses those that would not fit. */
+  tableMemory: 40,
 } as const;
 
 /** The highest level that this build supports. */

@@ -150,6 +150,8 @@ export class Flusher {
       this.#tryFinish();
     }
     if (this.#needsWalTrim) this.#trimWal();
+    // A shutdown follows, which would abandon the checkpoint that shortens the next start.
+    this.#host.metaStore.runSlice(Infinity);
   }
 
   get #isDue(): boolean {
@@ -214,7 +216,7 @@ export class Flusher {
       this.#hasStartedSync = true;
       replica.syncLater();
     }
-    if (this.#needsWalSync || this.#host.undo.isSealing) return;
+    if (this.#needsWalSync || this.#host.undo.isSealing || metaStore.isCheckpointing) return;
     this.#delayTicksOnError(() => {
       replica.prepareFlush(this.#version);
       metaStore.save(this.#version);
@@ -228,6 +230,7 @@ export class Flusher {
     if (this.#version === 0) return;
     if (this.#needsWalSync) this.#host.replica.sync();
     this.#host.undo.finishSeal();
+    this.#host.metaStore.runSlice(Infinity);
     if (this.state === 'waiting') this.#tryRelease();
     if (this.state === 'waiting') return;
     this.#host.store.finishFlush();
