@@ -176,7 +176,6 @@ export { InFlightMap } from './in-flight/in-flight-map.ts';
 export { RecentValues } from './names/recent-values.ts';
 export { HashSet } from './names/hash-set.ts';
 export { NameMap } from './names/name-map.ts';
-export type { NameList } from './names/name-map.ts';
 export { tableKey } from './names/table-key.ts';
 export {
   MISSING_HISTORY_HEADER,

@@ -6,16 +6,6 @@ const EMPTY = 0;
 const EXACT = Uint8Array.from({ length: 256 }, (_, byte) => byte);
 const FOLDED = EXACT.map((byte) => (byte >= 65 && byte <= 90 ? byte + 32 : byte));
 
-/** A snapshot of a map's entries, in insertion order. Those with a negative value are deleted. */
-export interface NameList {
-  readonly count: number;
-  /** The offset of each name in `bytes`. */
-  readonly starts: Uint32Array;
-  readonly lengths: Uint16Array;
-  readonly values: Int32Array;
-  readonly bytes: Uint8Array;
-}
-
 /**
  * A hash table from names (bytes) to non-negative integers, for catalogs of millions of tables. It
  * allocates no object or string per name. Names are compared byte for byte; `findFolded`
@@ -58,18 +48,6 @@ export class NameMap {
     );
   }
 
-  /**
-   * Preallocates for `count` more names, to the same capacity that inserting them one by one would
-   * reach.
-   */
-  reserve(count: number): void {
-    const entries = this.#entries + count;
-    let capacity = this.#hashes.length;
-    while (capacity < entries) capacity *= 2;
-    if (capacity > this.#hashes.length) this.#growEntries(capacity);
-    if (entries * 2 > this.#slots.length) this.#rebuild(entries);
-  }
-
   /** The value of the name in `bytes[from, to)`, or -1. Values are ≥ 0. */
   find(bytes: Uint8Array, from: number, to: number): number {
     return this.#find(bytes, from, to, EXACT);
@@ -100,41 +78,6 @@ export class NameMap {
     return -1;
   }
 
-  /** Returns a name that both maps have, as a view, or undefined. It hashes no name again. */
-  findCommon(other: NameMap): Uint8Array | undefined {
-    if (other.size > this.size) return other.findCommon(this);
-    for (let entry = 0; entry < other.#entries; entry++) {
-      if (other.#values[entry]! < 0) continue;
-      const from = other.#starts[entry]!;
-      const to = from + other.#lengths[entry]!;
-      if (this.#slotOf(other.#arena, from, to, other.#hashes[entry]!) >= 0)
-        return other.#arena.subarray(from, to);
-    }
-    return undefined;
-  }
-
-  /**
-   * Adds all names of `other`, with their values plus `valueShift`. None of them may be in this map.
-   * It copies in bulk and hashes no name again, so it is several times as fast as `set`.
-   */
-  addAll(other: NameMap, valueShift: number): void {
-    this.reserve(other.#entries);
-    const arenaShift = this.#arenaEnd;
-    this.#reserveArena(other.#arenaEnd);
-    this.#arena.set(other.#arena.subarray(0, other.#arenaEnd), arenaShift);
-    this.#arenaEnd += other.#arenaEnd;
-    for (let theirs = 0; theirs < other.#entries; theirs++) {
-      if (other.#values[theirs]! < 0) continue;
-      const entry = this.#entries++;
-      this.#hashes[entry] = other.#hashes[theirs]!;
-      this.#starts[entry] = other.#starts[theirs]! + arenaShift;
-      this.#lengths[entry] = other.#lengths[theirs]!;
-      this.#values[entry] = other.#values[theirs]! + valueShift;
-      this.#place(entry, other.#hashes[theirs]!);
-    }
-    this.#live += other.#live;
-  }
-
   /** Removes a name and returns its value, or -1. */
   delete(bytes: Uint8Array, from: number, to: number): number {
     const slot = this.#slotOf(bytes, from, to, hashName(bytes, from, to));
@@ -163,66 +106,6 @@ export class NameMap {
       if (value >= 0) this.#live--;
       this.#entries = entry;
       this.#arenaEnd = this.#starts[entry]!;
-    }
-  }
-
-  /** Removes all names whose value matches, in one pass: tens of milliseconds for a million. */
-  deleteWhere(isGone: (value: number) => boolean): void {
-    const before = this.#live;
-    for (let entry = 0; entry < this.#entries; entry++) {
-      const value = this.#values[entry]!;
-      if (value < 0 || !isGone(value)) continue;
-      this.#values[entry] = -1;
-      this.#live--;
-    }
-    if (this.#live < before) this.#rebuild();
-  }
-
-  clear(): void {
-    this.#slots = new Uint32Array(64);
-    this.#entries = 0;
-    this.#live = 0;
-    this.#arenaEnd = 0;
-  }
-
-  /**
-   * Returns a snapshot made by bulk copies, so that the map may change while the caller iterates in
-   * time slices.
-   */
-  list(): NameList {
-    return {
-      count: this.#entries,
-      starts: this.#starts.slice(0, this.#entries),
-      lengths: this.#lengths.slice(0, this.#entries),
-      values: this.#values.slice(0, this.#entries),
-      bytes: this.#arena.slice(0, this.#arenaEnd),
-    };
-  }
-
-  /** Calls `visit` with every name (a view, valid for the call) and its value, in order of insertion. */
-  forEach(visit: (name: Uint8Array, value: number) => void): void {
-    this.#visit(0, this.#entries, visit);
-  }
-
-  /** Like `forEach`, for the block of `count` consecutive entries that has this name, if any does. */
-  forEachNear(
-    name: Uint8Array,
-    count: number,
-    visit: (name: Uint8Array, value: number) => void,
-  ): void {
-    const slot = this.#slotOf(name, 0, name.length, hashName(name, 0, name.length));
-    if (slot < 0) return;
-    const entry = this.#slots[slot]! - 1;
-    const from = entry - (entry % count);
-    this.#visit(from, Math.min(this.#entries, from + count), visit);
-  }
-
-  #visit(from: number, to: number, visit: (name: Uint8Array, value: number) => void): void {
-    for (let entry = from; entry < to; entry++) {
-      const value = this.#values[entry]!;
-      if (value < 0) continue;
-      const start = this.#starts[entry]!;
-      visit(this.#arena.subarray(start, start + this.#lengths[entry]!), value);
     }
   }
 
@@ -297,11 +180,8 @@ export class NameMap {
     this.#values = outgrow(this.#values, new Int32Array(capacity));
   }
 
-  /**
-   * Compacts the entries and rebuilds the slot table, with capacity for twice the live names or for
-   * `wanted` names, whichever is more.
-   */
-  #rebuild(wanted = 0): void {
+  /** Compacts the entries and rebuilds the slot table, with capacity for twice the live names. */
+  #rebuild(): void {
     let kept = 0;
     let end = 0;
     for (let entry = 0; entry < this.#entries; entry++) {
@@ -319,7 +199,7 @@ export class NameMap {
     this.#entries = kept;
     this.#arenaEnd = end;
     let slots = 64;
-    while (slots < Math.max(kept * 4, wanted * 2)) slots *= 2;
+    while (slots < kept * 4) slots *= 2;
     freeBuffers([this.#slots]);
     this.#slots = new Uint32Array(slots);
     for (let entry = 0; entry < kept; entry++) this.#place(entry, this.#hashes[entry]!);

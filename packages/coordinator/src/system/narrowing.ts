@@ -10,6 +10,7 @@ const NAME_COLUMNS: ReadonlySet<string> = new Set([
   'stable_name',
   'table_name',
   'table_schema',
+  'tag_name',
 ]);
 
 /** The databases, supertables and tables that a scan must return. */
