@@ -1,4 +1,11 @@
-import { ErrorCode, TaosError, isOutOfSpace, type VgId } from '@tdnode/common';
+import {
+  CorruptionError,
+  ErrorCode,
+  TaosError,
+  isOutOfSpace,
+  isUnreadable,
+  type VgId,
+} from '@tdnode/common';
 import type {
   FinishedSeed,
   ImageService,
@@ -7,6 +14,7 @@ import type {
   VnodeConfig,
 } from '@tdnode/contracts';
 import type { MetaLoader } from '../meta/meta-loader.ts';
+import { loadMeta } from '../meta/meta-store.ts';
 import {
   copyLog,
   copyLogBefore,
@@ -21,7 +29,7 @@ import type { EngineHandlers } from './engine-calls.ts';
 import { initialMembers } from './initial-members.ts';
 import type { Scheduler } from './port.ts';
 import type { VnodeDisks } from './vnode-disks.ts';
-import { installSeed, seedFolder, type VnodePlace } from './vnode-folder.ts';
+import { installSeed, seedFolder, vnodeFolder, type VnodePlace } from './vnode-folder.ts';
 
 /** How often a waiting operation polls its vnode. */
 const POLL_MS = 2;
@@ -30,6 +38,8 @@ const POLL_MS = 2;
  * this long, since the mnode leader that started it must be gone.
  */
 const SEED_IDLE_MS = 600_000;
+/** A meta log of this size has about 20,000 tables, and takes some tens of milliseconds to load. */
+const LARGE_META_BYTES = 1024 * 1024;
 
 /** The parts of the engine that `EngineImages` uses. */
 export interface ImageHost {
@@ -63,6 +73,7 @@ interface SeedEntry {
 export class EngineImages {
   readonly #host: ImageHost;
   readonly #seeds = new Map<VgId, SeedEntry>();
+  #lastLoad: Promise<unknown> = Promise.resolve();
 
   constructor(host: ImageHost) {
     this.#host = host;
@@ -179,10 +190,38 @@ export class EngineImages {
     entry?.seed.discard();
   }
 
-  #attach(config: VnodeConfig): boolean {
-    if (this.#host.has(config.vgId)) return true;
-    if (!this.#host.disks.attach(config)) return false;
-    this.#host.open(config);
+  async #attach(config: VnodeConfig): Promise<boolean> {
+    const host = this.#host;
+    const { vgId } = config;
+    if (host.has(vgId)) return true;
+    if (!host.disks.attach(config)) return false;
+    const folder = `${vnodeFolder(host.disks.of(vgId), vgId)}/meta`;
+    const isLarge = (host.files.fs.ownBytes?.(folder) ?? 0) > LARGE_META_BYTES;
+    host.open(config, isLarge ? await this.#loadInTurn(folder) : undefined);
     return true;
+  }
+
+  /** An undrop attaches all its vnodes at once. Each load begins with a long read, so they take turns. */
+  async #loadInTurn(folder: string): Promise<MetaLoader | undefined> {
+    const loading = this.#lastLoad.then(() => this.#loadTables(folder));
+    this.#lastLoad = Promise.allSettled([loading]);
+    return loading;
+  }
+
+  /** Loads the tables of a vnode in steps, so that the engine's other vnodes go on taking writes. */
+  async #loadTables(folder: string): Promise<MetaLoader | undefined> {
+    const { files } = this.#host;
+    try {
+      const steps = loadMeta(files.fs, folder, files);
+      for (;;) {
+        await this.#pause();
+        const step = steps.next();
+        if (step.done === true) return step.value;
+      }
+    } catch (error) {
+      if (!(error instanceof CorruptionError) && !isUnreadable(error)) throw error;
+      // Opening the vnode meets the same damage, and heals or reports it.
+      return undefined;
+    }
   }
 }
