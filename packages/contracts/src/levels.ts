@@ -283,6 +283,8 @@ export const Level = {
   typedStates: 40,
   /** For `explain analyze`, a part reports the rows, times and spills of its operators. */
   measuredParts: 40,
+  /** The recalculation after an undrop names the tables that are back. */
+  returnedTables: 40,
 } as const;
 
 /** The highest level that this build supports. */

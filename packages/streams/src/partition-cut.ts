@@ -21,6 +21,8 @@ export interface Cut extends WindowRange {
 export interface OpenWindow extends RowWindow {
   /** The stored time at which the clock closes it. Undefined if only a row can. */
   readonly closesAt: number | undefined;
+  /** Whether the stored window before it has a loss. It may have none once this one is stored, and ends it. */
+  readonly followsLoss?: boolean;
 }
 
 /** Rows that the source has lost, and when. */
@@ -35,7 +37,7 @@ export class StoredStarts {
   }
 
   has(start: number): boolean {
-    return this.#startAt(start) === start;
+    return this.startAt(start) === start;
   }
 
   /** The start of the window after the one that contains `time`, or Infinity. */
@@ -43,15 +45,14 @@ export class StoredStarts {
     return this.#starts[this.#countUpTo(time)] ?? Infinity;
   }
 
-  /** The stored starts after a new window's first row, up to its last. */
-  within({ start, end }: RowWindow): number[] {
-    return this.#starts.slice(this.#countUpTo(start), this.#countUpTo(end));
+  /** The start of the window that contains `time`, if there is one. */
+  startAt(time: number): number | undefined {
+    return this.#starts[this.#countUpTo(time) - 1];
   }
 
-  /** Whether the stored window that contains `time` has lost rows. */
-  hasLoss(time: number, losses: readonly Loss[]): boolean {
-    const start = this.#startAt(time);
-    const next = this.after(time);
+  /** Whether the stored window that contains `time` has lost rows before `next`, where it ends. */
+  hasLoss(time: number, losses: readonly Loss[], next = this.after(time)): boolean {
+    const start = this.startAt(time);
     return start !== undefined && losses.some(({ from, to }) => from < next && to >= start);
   }
 
@@ -62,15 +63,11 @@ export class StoredStarts {
   isRemnant({ start, end }: RowWindow, nextStart: number, losses: readonly Loss[]): boolean {
     // Nothing says where the last stored window ends, so a later start may be that of a new one.
     if (this.after(start) === Infinity && !this.has(start)) return false;
-    const storedFrom = this.#startAt(start) ?? this.after(start);
+    const storedFrom = this.startAt(start) ?? this.after(start);
     if (storedFrom > end) return false;
     const storedEnd = this.after(end) === Infinity ? nextStart : this.after(end);
     // A window that went on after the loss must still follow its rows.
     return losses.some(({ from, to, at }) => from < storedEnd && to >= storedFrom && end <= at);
-  }
-
-  #startAt(time: number): number | undefined {
-    return this.#starts[this.#countUpTo(time) - 1];
   }
 
   #countUpTo(time: number): number {

@@ -14,6 +14,17 @@ test('a window that reaches the end of its cut is not stored, and replaces none'
   expect([recut.isOverrun, recut.hasCovered(20, [])]).toEqual([true, false]);
 });
 
+test.each([
+  { when: 'before', lossAt: 42, hasLoss: true },
+  { when: 'after', lossAt: 50, hasLoss: false },
+])('a stored window ends at a new one, with a loss $when that', ({ lossAt, hasLoss }) => {
+  const cut = { partition: 'a', from: 20, end: 99, historyEnd: -Infinity, canShareTimes: false };
+  const recut = new PartitionRecut(cut, new StoredStarts([20, 40]), 40, () => undefined);
+  const losses = [{ from: lossAt, to: lossAt + 1, at: 99 }];
+  expect(recut.choose([{ start: 45, end: 46 }], losses)).toHaveLength(1);
+  expect(recut.hasLoss(40, losses)).toBe(hasLoss);
+});
+
 test('a window of merged tables may end where the next one begins', () => {
   const recut = recutOf(true);
   expect(recut.choose([{ start: 0, end: 40 }], [])).toEqual([{ start: 0, end: 40 }]);

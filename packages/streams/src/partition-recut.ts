@@ -29,6 +29,8 @@ export class PartitionRecut {
   /** The starts of stored windows that lie within a remnant, and of those within another new window. */
   readonly #joinedToRemnants = new Set<number>();
   readonly #merged = new Set<number>();
+  /** By the start of a stored window, that of the first new one which is stored before the next. */
+  readonly #newEnds = new Map<number, number>();
 
   constructor(cut: Cut, starts: StoredStarts, changedFrom: number, asOpen: OpenTest) {
     this.cut = cut;
@@ -47,17 +49,33 @@ export class PartitionRecut {
       this.isOverrun ||= this.#isInCut(start) && end >= this.cut.end && !this.cut.canShareTimes;
       if (!this.#isInCut(start) || end < this.cut.historyEnd) continue;
       const open = this.#asOpen(this.cut.partition, window);
-      this.open ??= open;
-      if (open !== undefined) continue;
+      if (open !== undefined) {
+        this.open ??= { ...open, followsLoss: this.#starts.hasLoss(start, losses) };
+        continue;
+      }
       const isRemnant = this.#lacksRows(window, windows[at + 1], losses);
       if (isRemnant) this.#remnants.add(start);
-      for (const stored of this.#starts.within(window))
-        (isRemnant ? this.#joinedToRemnants : this.#merged).add(stored);
+      this.#addStartsWithin(window, isRemnant ? this.#joinedToRemnants : this.#merged);
       const repeatsRows = this.#remnants.has(start) && !this.#starts.has(start);
       if (!repeatsRows) byStart.set(start, window);
       else if (end >= this.#changedFrom) this.skipped.push(start);
     }
+    for (const start of byStart.keys()) this.#endWindowBefore(start);
     return [...byStart.values()];
+  }
+
+  /** Adds the stored starts after a new window's first row, up to its last. */
+  #addStartsWithin({ start, end }: RowWindow, found: Set<number>): void {
+    const starts = this.#starts;
+    for (let stored = starts.after(start); stored <= end; stored = starts.after(stored))
+      found.add(stored);
+  }
+
+  /** A stored window lasts until the next one, and a new one with this start is about to be stored. */
+  #endWindowBefore(start: number): void {
+    const stored = this.#starts.startAt(start);
+    if (stored === undefined || stored === start || this.#newEnds.has(stored)) return;
+    this.#newEnds.set(stored, start);
   }
 
   /** Whether a stored window must not be replaced by the new one with the same start. */
@@ -77,7 +95,7 @@ export class PartitionRecut {
   hasLoss(start: number, losses: readonly Loss[]): boolean {
     // A result that stayed beside the one that includes it would count its rows twice.
     if (this.#merged.has(start)) return false;
-    return this.#starts.hasLoss(start, losses);
+    return this.#starts.hasLoss(start, losses, this.#newEnds.get(start));
   }
 
   /** The times that a stored window may span. */

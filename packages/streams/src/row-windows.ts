@@ -180,8 +180,12 @@ export class RowWindows {
     const around = await table.startsAround(changed, partitions, slice.signal);
     const oldest = await oldestKept(query);
     const knownStart = (partition: string): number | undefined => {
-      const open = this.#open.get(partition)?.start ?? Infinity;
-      return open < changed.from ? open : around.get(partition)?.before;
+      const open = this.#open.get(partition);
+      const stored = around.get(partition)?.before;
+      if (open === undefined || open.start >= changed.from) return stored;
+      // The window before it may have been kept for a loss that will belong to this one.
+      if (open.followsLoss === true) return Math.min(open.start, stored ?? Infinity);
+      return open.start;
     };
     const skipsHistory = definition.options?.fillsHistory === false;
     // A row of another state closes a window that it is no part of.

@@ -188,11 +188,13 @@ export class SourceCoverage implements Coverage {
     const ofRows = [...firsts].flatMap(([table, first]) =>
       ranges.map(({ from, to }) => ({ table, from: Math.max(from, first), to })),
     );
-    if (!this.query.partitions.areTables) return ofRows;
+    // A correction may have taken the oldest rows of a table while it was dropped.
+    const returned = ranges.flatMap((range) => range.returned ?? []);
+    if (!this.query.partitions.areTables) return [...ofRows, ...returned];
     const inherited = ranges.flatMap(({ formerNames = [], from, to }) =>
       formerNames.map((table) => ({ table, from, to })),
     );
-    return [...ofRows, ...inherited];
+    return [...ofRows, ...returned, ...inherited];
   }
 
   /** Stores that these windows have skipped a change, so that the end of a loss has them computed again. */

@@ -239,17 +239,60 @@ test('sessions outlast their deleted and dropped rows, until they are recalculat
   expect(await lines('select * from r')).toEqual(['#0 1 2', '#0 3 1', '#24 3 1', '#40 2 1']);
 });
 
-test('a window that is emptied while its table is dropped loses its result at the undrop', async () => {
+test.each([
+  ['partition by tbname interval(10s)', '#10', ['#0', '#20']],
+  ['partition by tbname interval(10s)', '#0', ['#10', '#20']],
+  ['partition by tbname session(ts, 5s)', '#0', ['#10', '#20']],
+  ['interval(10s)', '#0', ['#10', '#20']],
+])(
+  'with %s, an undrop removes the result at %s if its row went meanwhile',
+  async (windows, time, left) => {
+    const { apply, lines } = await open();
+    await apply(
+      `create stream s into r as select count(*) from m ${windows}`,
+      'insert into a (ts, v) values (#0, 1) (#10, 1) (#20, 1)',
+    );
+    await apply('drop table a');
+    await apply(`delete from m where ts = ${time}`);
+    expect(await lines('select _c0 from r')).toEqual(['#0', '#10', '#20']);
+    await apply('undrop table a');
+    expect(await lines('select _c0 from r')).toEqual(left);
+  },
+);
+
+test('the undrop of a database does not make a query compute its history', async () => {
+  const { apply, lines } = await open();
+  await apply('insert into a (ts, v) values (#0, 1)', 'create database results');
+  await apply('create stream s into results.r as select count(*) from m interval(10s)');
+  await apply('insert into a (ts, v) values (#20, 1)');
+  await apply('drop database d');
+  await apply('undrop database d');
+  await apply('insert into a (ts, v) values (#40, 1)');
+  expect(await lines('select * from results.r')).toEqual(['#20 1', '#40 1']);
+});
+
+test('the last session moves with its first row, if its new start ends it before a loss', async () => {
   const { apply, lines } = await open();
   await apply(
-    'create stream s into r as select count(*) from m partition by tbname interval(10s)',
-    'insert into a (ts, v) values (#0, 1) (#10, 1) (#20, 1)',
+    'create stream s into r as select sum(v) from m partition by tbname session(ts, 5s)',
+    'insert into a (ts, v) values (#0, 1) (#4, 2)',
   );
-  await apply('drop table a');
-  await apply('delete from m where ts = #10');
-  expect(await lines('select * from r')).toEqual(['#0 1 1', '#10 1 1', '#20 1 1']);
-  await apply('undrop table a');
-  expect(await lines('select * from r')).toEqual(['#0 1 1', '#20 1 1']);
+  await apply('delete from a where ts between #60 and #68');
+  await apply('delete from a where ts = #0');
+  expect(await lines('select * from r')).toEqual(['#4 2 1']);
+});
+
+test('a state window that a loss has kept is corrected when the open one after it closes', async () => {
+  const { apply, lines } = await open();
+  await apply(
+    'create stream s into r as select sum(v) from m partition by tbname state_window(v >= 50)',
+    'insert into a (ts, v) values (#0, 1) (#10, 2) (#20, 70)',
+  );
+  await apply('delete from a where ts between #60 and #68');
+  await apply('delete from a where ts = #10');
+  expect(await lines('select * from r')).toEqual(['#0 3 1']);
+  await apply('insert into a (ts, v) values (#80, 4)');
+  expect(await lines('select * from r')).toEqual(['#0 1 1', '#20 70 1']);
 });
 
 test('a session stays if a late row joins it to one that has lost rows', async () => {

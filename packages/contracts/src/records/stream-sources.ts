@@ -69,6 +69,8 @@ export const streamSource = struct({
       isAutomatic: since(Level.undoneLosses, bool),
       /** The former names of tables that are back under others. A successor's results no longer stand for their rows. */
       formerNames: since(Level.resultOwners, list(string)),
+      /** The child tables that are back, each from its first to its last row when it was dropped. */
+      returned: since(Level.returnedTables, list(struct({ table: string, from: f64, to: f64 }))),
     }),
   ),
   /** Encloses the starts of the windows that have skipped a change because of a loss. */

@@ -165,10 +165,13 @@ export function undropLossRecords(
   for (const { name: db, streams } of stateOf(context).dbs.values())
     for (const { uid, source } of streams.values()) {
       if (source === undefined || !source.losses.some(isBack)) continue;
-      // The feed tells of the rows that are back, but not of the windows that a delete has emptied meanwhile.
-      const outdated = mayRecalculate ? source.losses.filter(isBack) : [];
+      // The feed tells of the rows that are back, but not of the windows that a delete has emptied
+      // meanwhile. Only a dropped child table can be reached by one, through its supertable.
+      const ofChildren = source.losses.filter(isBack).filter(({ table }) => table !== WHOLE_SOURCE);
+      const outdated = mayRecalculate ? ofChildren : [];
       const renamed = isRenamed ? outdated : [];
-      const after = withLossesEnded(context, source, isBack, { outdated, renamed });
+      const returned = outdated.map((loss) => ({ ...loss, table: newName }));
+      const after = withLossesEnded(context, source, isBack, { outdated, renamed, returned });
       records.push({ kind: 'setStreamSource', db, uid, source: after });
     }
   return records;
@@ -181,20 +184,31 @@ export function undoLossRecords(context: Context, { id }: Undoable): SdbRecord[]
     if (source === undefined || !source.losses.some(isBack)) return [];
     // The query may be reading the last returned rows right now, and still skip them.
     const outdated = source.losses.filter(isBack);
-    const renamed = outdated.filter(
-      ({ table, dropId }) => dropId !== NOT_DROPPED && uidOfName(db, table) !== dropId,
-    );
-    const after = withLossesEnded(context, source, isBack, { outdated, renamed });
+    const drops = outdated.filter(({ dropId }) => dropId !== NOT_DROPPED);
+    const hasItsName = ({ table, dropId }: SourceLoss): boolean => uidOfName(db, table) === dropId;
+    const renamed = drops.filter((loss) => !hasItsName(loss));
+    const returned = drops.filter(hasItsName);
+    const after = withLossesEnded(context, source, isBack, { outdated, renamed, returned });
     return { kind: 'setStreamSource', ...key, source: after };
   });
 }
 
+/** What the end of some losses means for the stored results. */
+interface EndedLosses {
+  /** Those whose times are computed again. */
+  readonly outdated: readonly SourceLoss[];
+  /** Those of tables that are back under another name. Each has the former one. */
+  readonly renamed: readonly SourceLoss[];
+  /** Those of child tables that are back. Each has the present name. */
+  readonly returned: readonly SourceLoss[];
+}
+
 /** Ends losses, and has the `outdated` times and the windows that have skipped changes computed again. */
 function withLossesEnded(
-  { sdb }: Context,
+  context: Context,
   { skipped, ...source }: StreamSource,
   hasEnded: (loss: SourceLoss) => boolean,
-  { outdated, renamed }: Readonly<Record<'outdated' | 'renamed', readonly SourceLoss[]>>,
+  { outdated, renamed, returned }: EndedLosses,
 ): StreamSource {
   const losses = source.losses.filter((loss) => !hasEnded(loss));
   const ranges = skipped === undefined ? outdated : [...outdated, skipped];
@@ -205,10 +219,23 @@ function withLossesEnded(
   );
   const to = Math.max(...ranges.map((range) => range.to));
   const formerNames = renamed.map(({ table }) => table).filter((table) => table !== WHOLE_SOURCE);
-  const marks = { isAutomatic: true, ...(formerNames.length > 0 && { formerNames }) };
-  const added = from <= to ? [{ id: sdb.version + 1, from, to, ...marks }] : [];
+  const spans = returnedSpans(context, returned);
+  const marks = {
+    isAutomatic: true,
+    ...(formerNames.length > 0 && { formerNames }),
+    ...(spans.length > 0 && { returned: spans }),
+  };
+  const added = from <= to ? [{ id: context.sdb.version + 1, from, to, ...marks }] : [];
   const recalculations = [...source.recalculations, ...added];
   return { ...source, losses, recalculations, ...(losses.length > 0 && skipped && { skipped }) };
+}
+
+/** The times in which tables had rows when they were dropped. A window there that has none now loses its result. */
+function returnedSpans(context: Context, returned: readonly SourceLoss[]) {
+  if (levelInForce(stateOf(context)) < Level.returnedTables) return [];
+  // If a table's rows could not be measured, its loss also covers the results from before them.
+  const measured = returned.filter(({ from }) => from > ALL_TIMES.from);
+  return measured.map(({ table, from, to }) => ({ table, from, to }));
 }
 
 /** The id of a dropped database may also be the uid of a table. */
