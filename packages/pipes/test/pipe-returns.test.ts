@@ -38,6 +38,16 @@ test.each([
   await end();
 });
 
+test('an undropped supertable gives no second copy to a table that a successor has continued', async () => {
+  const { here, settles, column, end } = await begin('undropped_parent');
+  await here('drop table a', `insert into a using m tags (1) values (${T + 7}, 7, 0)`);
+  await settles('superset');
+  await here('alter table a rename to b', 'drop stable m', 'undrop stable m');
+  await settles('superset');
+  expect(await column('v from m order by v')).toEqual([0, 1, 2, 7]);
+  await end();
+});
+
 test('tables of one name that are sent together keep their own tags', async () => {
   const { paused, settles, column, end } = await begin('together');
   const insert = (site: number): string =>

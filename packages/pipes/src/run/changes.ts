@@ -3,7 +3,7 @@ import { timeArithmetic } from '@tdnode/common';
 import { positionsOf, type FeedEvent, type SourceTable } from '@tdnode/contracts';
 import type { Group } from '@tdnode/coordinator';
 import { filterBlock } from '../protocol/blocks.ts';
-import type { Block } from '../protocol/calls.ts';
+import { stopsRows, type Block } from '../protocol/calls.ts';
 import { ALL_TIMES, NO_TIMES } from '../sender/backlog.ts';
 import type { DefineOptions } from '../sender/pipe.ts';
 import { fatesOf, groupsOf, listTables } from '../sender/source-tables.ts';
@@ -64,12 +64,25 @@ export class Changes {
     const { pipe } = this.#state;
     for await (const group of groupsOf(pipe, tables)) {
       const { layout } = group;
+      const isWhole = layout.isSupertable && tables.some(({ uid }) => uid === layout.uid);
+      const hasKeptCopy = isWhole && (await this.#hasKeptCopy(group));
       for (const table of group.tables) this.#state.mark({ table, schema: layout, state: 'due' });
       await this.#defineGroup(group, { mode: 'fill' });
-      if (!layout.isSupertable || !tables.some(({ uid }) => uid === layout.uid)) continue;
-      this.#state.mark({ table: layout, state: 'due' });
-      await this.#defineChildren(layout, { mode: 'fill' });
+      if (!isWhole) continue;
+      // For a supertable that is `due`, the child tables that were dropped lately are compared too. One
+      // whose copy a successor has continued would get a second copy, although all its rows were sent.
+      this.#state.mark({ table: layout, state: hasKeptCopy ? 'suspect' : 'due' });
+      await this.#defineChildren(layout, hasKeptCopy ? EXISTING : { mode: 'fill' });
     }
+  }
+
+  /** Whether the copy of a supertable has outlasted its drop, and has got all its rows from the feed. */
+  async #hasKeptCopy(group: Group): Promise<boolean> {
+    const { pipe } = this.#state;
+    // With deletes the copy is dropped too, and without ids the feed leaves out dropped tables.
+    if (pipe.withDeletes || !pipe.hasIds) return false;
+    const conflicts = await pipe.define({ ...group, tables: [] }, EXISTING);
+    return !conflicts.some(stopsRows);
   }
 
   async #rename(tables: readonly SourceTable[]): Promise<void> {

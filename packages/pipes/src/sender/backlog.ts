@@ -14,7 +14,7 @@ export const NO_TIMES: TimeRange = { from: MAX_TIME, to: MIN_TIME };
  *
  * | state | meaning | degraded | lag |
  * |---|---|---|---|
- * | `suspect` | the target has discarded or rejected some of its rows, perhaps rightly | | |
+ * | `suspect` | the target has discarded or rejected some of its rows, perhaps rightly, or it was undropped | | |
  * | `flawed` | it takes rows, but something about it is wrong | yes | |
  * | `lost` | it was dropped before all its rows were sent | yes | |
  * | `due` | the target may lack any of its rows | | yes |

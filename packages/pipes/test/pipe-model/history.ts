@@ -1,4 +1,3 @@
-import type { Clock } from '@tdnode/common';
 import type { Cable, LocalDnode } from '@tdnode/testcluster';
 import { until, Dice, type ServerClient } from '@tdnode/testkit';
 import { expect } from 'vitest';
@@ -29,8 +28,6 @@ export type Step = (history: History, plant: Plant) => Promise<void>;
 
 /** The plants' tags, by seed. The first kind is a standby. */
 const TAGS = [[undefined], [undefined], ['north'], ['north', 'south']];
-/** After this time, a pipe that has caught up no longer counts an earlier drop as possibly unsent. */
-const CATCH_UP_MS = 15_000;
 
 /** The databases of one seed, and their quiet points, at which they must agree with the model. */
 export class History {
@@ -41,7 +38,6 @@ export class History {
   /** Its users change no names or schemas, and it takes over in the end. */
   readonly isStandby: boolean;
   readonly #cable: Cable;
-  readonly #clock: Clock;
   /** The ids of what was created, renamed, altered or dropped since the last quiet point. */
   readonly #changed = new Set<number>();
   #endOutage: (() => unknown) | undefined;
@@ -59,7 +55,6 @@ export class History {
     });
     this.dice = dice;
     this.#cable = cable;
-    this.#clock = plant.clock;
     this.isStandby = seed % TAGS.length === 0;
     this.centre = new Site(optionsOf(centre, 'centre', dice.oneIn(5)));
     this.plants = TAGS[seed % TAGS.length]!.map((tag, i) => {
@@ -141,12 +136,6 @@ export class History {
     await expectSite(this.centre);
     for (const [i, plant] of this.plants.entries()) await this.#expectPlant(plant, checks[i]!);
     this.#changed.clear();
-  }
-
-  /** A quiet point, after which no comparison returns to the tables that are dropped now. */
-  async settleDrops(): Promise<void> {
-    await this.settle();
-    await this.#clock.sleep(CATCH_UP_MS);
   }
 
   /** Must follow a quiet point, and is one. */

@@ -162,7 +162,7 @@ export async function createAgain(history: History, plant: Plant): Promise<void>
   }
   await addTable(history, plant, schema, named, ({ id }) => table.tags.get(id) ?? null);
   // Which of the two gets the copy depends on whether the next rename or undrop arrives first.
-  if (!plant.pipe.withDeletes) await history.settleDrops();
+  if (!plant.pipe.withDeletes) await history.settle();
 }
 
 /** Runs three renames that exchange two names. */
