@@ -1,5 +1,5 @@
 /**
- * Months of writes, corrections and expiry under a clock that the test moves. Database `d` keeps raw
+ * Weeks or months of writes, corrections and expiry under a clock that the test moves. Database `d` keeps raw
  * rows for ten days and has rollups. The model, database `o`, has none and keeps every row.
  */
 import { MS_PER_DAY, seededRandom } from '@tdnode/common';
@@ -9,7 +9,9 @@ import { expect, onTestFinished, test } from 'vitest';
 
 const HOUR_MS = 3_600_000;
 const KEEP_DAYS = 10;
-const DAYS = 75;
+/** Even the shorter history outlasts `keep` three times. */
+const DAYS = isFull ? 75 : 32;
+const SPLIT_DAY = isFull ? 30 : 20;
 const SEEDS = Number(process.env['TDNODE_ROLLUP_SEEDS'] ?? (isFull ? 2 : 1));
 const TABLES = ['a', 'b', 'c', 'e', 'h', 'k'];
 const STORED = [
@@ -213,7 +215,7 @@ test.each(Array.from({ length: SEEDS }, (_, seed) => seed))(
       }
       await history.server.sql('flush database d');
       await history.server.advance(0);
-      if (day === 30) await history.split();
+      if (day === SPLIT_DAY) await history.split();
       if (history.below(15) === 0) await history.restart();
       await history.compare();
     }

@@ -53,3 +53,20 @@ test.each(['interval(1h)', 'session(ts, 5m)'])(
     await site.expectSame('select _c0, x from r', select);
   },
 );
+
+test.each([
+  { whole: 'is stored', late: 1, results: [7] },
+  // The first session keeps its earlier result until the value is corrected.
+  { whole: 'fails', late: HUGE, results: [1] },
+])(
+  'late rows join four sessions, and no part is stored if the whole $whole',
+  async ({ late, results }) => {
+    const site = await openSite();
+    const select =
+      'select _wstart, sum(v * v * v) as x from m partition by tbname session(ts, 65m)';
+    await site.run(put('a', [0, 1], [2, 1], [4, 1], [6, 1]), streamOf(select));
+    // Each is a change of its own, and the cut around the first one ends at hour 4.
+    await site.run(put('a', [1, 1], [3, 1], [5, late]));
+    expect((await site.rows('select x from r')).flat()).toEqual(results);
+  },
+);

@@ -75,6 +75,16 @@ test.each<[string, number, Partial<UndoFakes>]>([
   expect(fakes.isListed).toBe(true);
 });
 
+test.each<[string, boolean, Partial<UndoFakes>]>([
+  ['every vgroup has answered without rows', true, { pages: { 2: [], 3: [] } }],
+  ['some rows were found', false, { pages: { 2: [pageOf(A)], 3: [] } }],
+  ['a vgroup has lost its rows', false, { pages: { 2: [] } }],
+])('if %s, a lost contact is named as a cause: %s', async (_, isNamed, changed) => {
+  const { warning } = await new UndoFakes(changed).undo();
+  expect(warning).toContain('of 2 rows were found');
+  expect(warning.includes('the statement lost contact with the mnode')).toBe(isNamed);
+});
+
 test('a refused row fails the undo, which says how far it came', async () => {
   const fakes = new UndoFakes({
     outcomes: [{}, { refusals: [{ table: 'b', reason: 'too long' }] }],
