@@ -221,7 +221,6 @@ export class StoreModel {
   readonly options: DbOptions;
   readonly clock: Clock;
   readonly log: Logged[] = [];
-  readonly tables = new Map<number, Map<number, Row>>();
   readonly dropped = new Set<number>();
   /** The number of completed compactions. */
   compactions = 0;
@@ -231,6 +230,9 @@ export class StoreModel {
   format: SegmentFormat = 4;
   readonly cache = new PageCache();
   #fs: FileSystem;
+  readonly #tables = new Map<number, Map<number, Row>>();
+  /** How many records of the log `#tables` reflects. */
+  #modelledRecords = 0;
 
   constructor(fs: FileSystem, clock: Clock, options: DbOptions, columns: Column[]) {
     this.#fs = fs;
@@ -280,32 +282,37 @@ export class StoreModel {
     this.log.push(record);
     if (record.kind === 'drop') this.dropped.add(record.tid);
     this.#apply(this.log.length, record);
-    this.#applyToModel(record);
+  }
+
+  /** The expected rows, by table and time. They are computed on demand, since many tests never read them. */
+  get tables(): ReadonlyMap<number, ReadonlyMap<number, Row>> {
+    while (this.#modelledRecords < this.log.length)
+      this.#applyToModel(this.log[this.#modelledRecords++]!);
+    return this.#tables;
   }
 
   /** Applies a record to the expected rows. */
   #applyToModel(record: Logged): void {
     if (record.kind === 'drop') {
-      this.dropped.add(record.tid);
-      this.tables.delete(record.tid);
+      this.#tables.delete(record.tid);
       return;
     }
     if (record.kind === 'expire') {
-      for (const table of this.tables.values())
+      for (const table of this.#tables.values())
         for (const ts of table.keys())
           if (Math.floor(ts / DAY) === record.partition) table.delete(ts);
       return;
     }
     if (record.kind === 'delete') {
-      const table = this.tables.get(record.tid);
+      const table = this.#tables.get(record.tid);
       for (const ts of table?.keys() ?? [])
         if (ts >= record.from && ts <= record.to) table!.delete(ts);
       return;
     }
     const { columns, segments, mode = 'insert' } = record.write;
     for (const { tid, rows } of segments) {
-      let table = this.tables.get(tid);
-      if (table === undefined) this.tables.set(tid, (table = new Map()));
+      let table = this.#tables.get(tid);
+      if (table === undefined) this.#tables.set(tid, (table = new Map()));
       for (const { ts, values } of rows) {
         if (mode !== 'insert') table.delete(ts);
         if (mode === 'erase') continue;
@@ -320,9 +327,10 @@ export class StoreModel {
   /** Rolls back all later versions, as a replica does after its leader is deposed. */
   undoTo(version: number): void {
     this.log.length = version;
-    this.tables.clear();
+    this.#tables.clear();
+    this.#modelledRecords = 0;
     this.dropped.clear();
-    for (const record of this.log) this.#applyToModel(record);
+    for (const record of this.log) if (record.kind === 'drop') this.dropped.add(record.tid);
     this.store.close();
     this.reopen();
   }
