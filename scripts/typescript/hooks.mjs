@@ -34,10 +34,29 @@ function strip(source, filename) {
   }
 }
 
-/** The project's packages name their `source` first in `exports`. Other packages keep their build. */
+const RELATIVE_SOURCE = /^\.\.?\/.*\.ts$/u;
+/** By the name under which a package of the project is imported. */
+const packageUrls = new Map();
+
+/**
+ * The project's packages name their `source` first in `exports`. Other packages keep their build.
+ * A server has thousands of imports, so those that need no search of the disk are resolved here.
+ */
 export function resolve(specifier, context, nextResolve) {
+  if (RELATIVE_SOURCE.test(specifier) && context.parentURL?.startsWith('file:'))
+    return { url: new URL(specifier, context.parentURL).href, shortCircuit: true };
   if (!specifier.startsWith('@tdnode/')) return nextResolve(specifier, context);
-  return nextResolve(specifier, { ...context, conditions: ['source', ...context.conditions] });
+  if (packageUrls.has(specifier)) return { url: packageUrls.get(specifier), shortCircuit: true };
+  const conditions = ['source', ...context.conditions];
+  const found = nextResolve(specifier, { ...context, conditions });
+  // Hooks on a thread of their own get a promise.
+  if (found instanceof Promise) return found.then((one) => remember(specifier, one));
+  return remember(specifier, found);
+}
+
+function remember(specifier, found) {
+  packageUrls.set(specifier, found.url);
+  return found;
 }
 
 export function load(url, context, nextLoad) {
