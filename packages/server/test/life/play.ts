@@ -115,7 +115,7 @@ class Play {
       const isSudden = overlap === undefined && isHarmless;
       if (world.script.length > this.#checkedLines && !isSudden) await this.#check();
       world.reference.written = [];
-      world.chooseClient(new Dice(~step.seed));
+      world.requests.chooseDnode(new Dice(~step.seed));
       this.#steps += overlap === undefined ? 1 : 2;
       await (overlap === undefined ? this.#play(step) : this.#playTogether(step, next!, overlap));
     }
@@ -133,9 +133,9 @@ class Play {
       await this.#play(delayed);
     };
     this.#world.note('the next two overlap');
-    this.#world.isUnderFault = overlap === 'fault';
+    this.#world.requests.isUnderFault = overlap === 'fault';
     await Promise.all([playAfter(-laterMs, step), playAfter(laterMs, change)]);
-    this.#world.isUnderFault = false;
+    this.#world.requests.isUnderFault = false;
   }
 
   async #check(): Promise<void> {

@@ -18,7 +18,7 @@ function onSpare(
 
 export const COLUMNS = {
   dropColumn: onSpare('live', async (world, name) => {
-    await world.change(`alter stable m drop column ${name}`, { kind: 'column' });
+    await world.requests.change(`alter stable m drop column ${name}`, { kind: 'column' });
     world.reference.spare.state = 'dropped';
   }),
   addColumn: onSpare('purged', async (world, _former, name) => {

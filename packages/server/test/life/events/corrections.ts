@@ -24,7 +24,7 @@ function onTarget(
       { kind: 'site', name: 'm', where: `where site = '${table.site}' and`, tables: ofSite },
       { kind: 'all', name: 'm', where: 'where', tables: live },
     ];
-    const target = dice.pick(world.isUnderFault ? targets.slice(0, 1) : targets)!;
+    const target = dice.pick(world.requests.isUnderFault ? targets.slice(0, 1) : targets)!;
     return play(world, target, dice);
   });
 }
@@ -45,7 +45,7 @@ async function deleteTimes(world: World, target: Target, span: Span): Promise<vo
   const rows = rowsIn(target.kind === 'all' ? reached : target.tables, span);
   const marks = span.from === span.to ? [] : markRange(world, target, span);
   const text = `delete from ${target.name} ${target.where} ${conditionOf(span)}`;
-  await world.change(text, { kind: 'delete', rows, marks }, target.name);
+  await world.requests.change(text, { kind: 'delete', rows, marks }, target.name);
   for (const { table, ts } of rows) table.rows.delete(ts);
 }
 
@@ -63,7 +63,7 @@ function update(expression: string, newValue: (before: number) => number): LifeE
     const span = pickSpan(world, dice);
     const rows = rowsIn(tables, span);
     const text = `update ${name} set v = ${expression} ${where} ${conditionOf(span)}`;
-    await world.change(text, { kind: 'update', rows, newValue }, name);
+    await world.requests.change(text, { kind: 'update', rows, newValue }, name);
     for (const row of rows) world.reference.put(row.table, { ...row, v: newValue(row.v) });
   });
 }
@@ -76,7 +76,7 @@ export const CORRECTIONS = {
     const least = dice.below(60);
     const rows = rowsIn(tables, span).filter(({ v }) => v >= least);
     const text = `delete from ${name} ${where} ${conditionOf(span)} and v >= ${least}`;
-    await world.change(text, { kind: 'delete', rows, marks: [] }, name);
+    await world.requests.change(text, { kind: 'delete', rows, marks: [] }, name);
     for (const { table, ts } of rows) table.rows.delete(ts);
   }),
   deleteTime: onTarget(3, (world, target, dice) => {

@@ -39,7 +39,7 @@ function onRetag(play: (world: World, table: Table, site: string) => Promise<unk
   return onTable(2, async (world, table) => {
     // The tags that a query first sees decide whether a table continues the results of its name.
     if (world.reference.tables.some((other) => other !== table && other.name === table.name)) {
-      if (world.isUnderFault) return;
+      if (world.requests.isUnderFault) return;
       for (let round = 0; round < ROUNDS_TO_NOTICE; round++) await world.round();
     }
     await play(world, table, otherSite(table));
@@ -75,7 +75,7 @@ export const TABLES = {
     const { reference } = world;
     const tables = reference.live.filter((table) => table.site === site);
     if (tables.length === reference.live.length) return;
-    await world.change(`drop tables from m where site = '${site}'`, {
+    await world.requests.change(`drop tables from m where site = '${site}'`, {
       kind: 'tables',
       tables: new Set(tables),
     });
@@ -144,6 +144,6 @@ export const TABLES = {
   ),
   updateTag: onRetag((world, table, after) => {
     const text = `update m set site = '${after}' where tbname = '${table.name}'`;
-    return world.change(text, { kind: 'tags', table, before: table.site, after });
+    return world.requests.change(text, { kind: 'tags', table, before: table.site, after });
   }),
 } satisfies Record<string, LifeEvent>;

@@ -83,7 +83,7 @@ export const TAKEOVERS = {
         const mayLose = world.load.remember();
         await pause(REPLICATION_MS);
         await kill(world, follower);
-        for (const text of upkeep) await world.runIfPossible(text);
+        for (const text of upkeep) await world.requests.runIfPossible(text);
         for (let round = 0; round < ROUNDS_ALONE; round++) await world.round();
         await kill(world, leader);
         mayLose();

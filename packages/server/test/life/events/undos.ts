@@ -52,7 +52,7 @@ export async function undoAll(world: World, check: () => Promise<void>): Promise
 
 async function undo(world: World, change: Change): Promise<void> {
   const isLast = change === [...world.reference.changes].at(-1) && change.id % 2 === 0;
-  const warning = await world.warningOf(`undo ${isLast ? 'last' : change.id}`);
+  const warning = await world.requests.warningOf(`undo ${isLast ? 'last' : change.id}`);
   for (const { id } of undoneWith(change, world.reference))
     expect(warning).toMatch(new RegExp(`later changes.*\\b${id}\\b`, 'u'));
   change.wasTried = true;

@@ -72,7 +72,7 @@ export const UPKEEP = {
     weight: 1,
     async play(world) {
       await world.run('check database d');
-      await expectEqualReplicas(world.dnode, 'd');
+      await expectEqualReplicas(world.requests.dnode, 'd');
     },
   },
   sync: statement('syncdb d replica', 1),

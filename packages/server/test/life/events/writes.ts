@@ -78,8 +78,8 @@ export const WRITES = {
     if (world.reference.live.some((one) => one !== table && one.site === table.site)) return;
     const line = `m,site=${table.site} v=${v}i ${ts}`;
     world.note(`line protocol: ${line}`);
-    await world.once(async () => {
-      const [, error] = await world.post('/influxdb/v1/write?db=d&precision=ms', line);
+    await world.requests.once(async () => {
+      const [, error] = await world.requests.post('/influxdb/v1/write?db=d&precision=ms', line);
       expect(error).toBe('');
     });
     store(world, table, 'insert', [[ts, v]]);

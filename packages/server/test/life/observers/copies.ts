@@ -11,7 +11,7 @@ import type { Observer } from './observer.ts';
 async function createPipe(world: World, name: string, clauses: string): Promise<void> {
   if ((await world.read('show pipes')).length === 0) {
     const target = targets(
-      `self ${world.cluster.first.rest} token=${await pipeToken(world.dnode)}`,
+      `self ${world.cluster.first.rest} token=${await pipeToken(world.requests.dnode)}`,
     );
     world.configure(target);
   }
@@ -85,11 +85,14 @@ export const COPIES = {
       const missing = (): string[] => wanted().filter((row) => !received.has(row));
       await world.run('create topic readings as select ts, v from m');
       const parameters = { topic: 'readings', time: 'epoch' };
-      let stream = await HttpStream.open(world.dnode.rest, parameters);
+      let stream = await HttpStream.open(world.requests.dnode.rest, parameters);
       stream.close();
       return async () => {
         if (missing().length === 0) return;
-        stream = await HttpStream.open(world.dnode.rest, { ...parameters, resume: stream.token });
+        stream = await HttpStream.open(world.requests.dnode.rest, {
+          ...parameters,
+          resume: stream.token,
+        });
         try {
           while (missing().length > 0) {
             const message = await stream.next();

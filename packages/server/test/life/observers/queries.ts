@@ -5,7 +5,7 @@ import { SITES } from '../events/event.ts';
 import { LOAD_DB } from '../load.ts';
 import { rowsOf } from '../reference.ts';
 import { intervals, sum } from '../windows.ts';
-import { PASSWORD } from '../world.ts';
+import { PASSWORD } from '../requests.ts';
 import type { Observer } from './observer.ts';
 
 export const DAILY_ROLLUP = 'create tsma daily on m function(sum(v)) interval(1d) keep 3650';
