@@ -93,7 +93,7 @@ const OWN_PROJECTS = ['smoke', 'releases', 'packaging', 'bench'];
 /**
  * The project `slow`: end-to-end tests that only the full run has. A costly file belongs here unless
  * its subject is a server's kill, failover, sick disk or upgrade, or it is the smoke test of a program
- * or of the console.
+ * or of the console. `model/model` is here because the simulated model of a cluster's life has its faults.
  */
 const FULL_ONLY = [
   'access/{certificate-reload,listen-host,security}',
@@ -104,7 +104,7 @@ const FULL_ONLY = [
   'feed/subscribers',
   'hosts/{host-scripts,install,mistakes,netlab-cluster,take-over,tutorials,two-hosts}',
   'library/{connect,many-customers}',
-  'model/unread-damage',
+  'model/{model,unread-damage}',
   'monitoring/{debug-flags,faults,monitoring,prometheus-rules}',
   'proxies/proxies',
   'server/{bare-system,container-variables,corpus,idle,launcher,lifecycle}',

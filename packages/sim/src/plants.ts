@@ -136,15 +136,10 @@ export type Plant = keyof typeof PLANTED;
 /** The names of all planted bugs. */
 export const PLANTS = Object.keys(PLANTED) as readonly Plant[];
 
-/** The bugs that a few seeds find. */
+/** One bug of the disks and one of the elections. Each search builds the simulation anew, so the others are left to the full run. */
 export const QUICK_PLANTS: readonly Plant[] = [
   'acknowledge before sync',
-  'no pre-vote',
-  'apply past commit',
   'commit without an entry of the current term',
-  'members change before the leader has committed an entry',
-  'the WAL is not synced in the background',
-  'a damaged copy is the source of a snapshot',
 ];
 
 /** The bugs that no test searches for, because they need a log divergence that elections rarely produce. */
