@@ -1,6 +1,6 @@
-/** Builds a release from the git history, as a user would from a checkout. */
+/** Builds a release from the git history, with its own dependencies and build script. */
 import { execFile, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
@@ -41,6 +41,19 @@ async function build(commit: string): Promise<string> {
       ([name]) => !/^npm_(?:package|lifecycle|config_local_prefix)/u.test(name),
     ),
   );
-  await run('npm', ['ci', '--prefer-offline', '--no-audit', '--no-fund'], { cwd: folder, env });
+  const options = { cwd: folder, env };
+  await run(
+    'npm',
+    ['ci', '--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts'],
+    options,
+  );
+  await run('npm', ['exec', '--call', buildScriptOf(folder)], options);
   return folder;
+}
+
+/** A release's types have been checked. Without that step, the same files take half the time. */
+function buildScriptOf(folder: string): string {
+  const manifest = readFileSync(path.join(folder, 'package.json'), 'utf8');
+  const { scripts } = JSON.parse(manifest) as { scripts: { build: string } };
+  return scripts.build.replace('tsc -b', 'tsc -b --noCheck');
 }
