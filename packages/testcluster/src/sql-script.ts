@@ -1,10 +1,11 @@
 /** The commands of the SQL scripts in packages/query/testdata. */
 import { decode, encode } from '@tdnode/codec';
 import {
+  MAX_TIMESTAMP_BYTES,
   SqlType,
   TaosError,
+  TimestampFormatter,
   errorMessageOf,
-  formatTimestamp,
   isSqlDialect,
   stringText,
   timeZone,
@@ -124,12 +125,13 @@ export class SqlScript {
       });
       if (result.kind === 'affected') return '';
       const { columns } = result;
+      const printers = columns.map(({ type, precision = result.precision }) =>
+        printerOf(type, precision, this.#timezone),
+      );
       const lines: string[] = [];
       for await (const batch of result.batches)
         for (let row = 0; row < batch.rows; row++) {
-          const cells = columns.map(({ type, precision = result.precision }, i) =>
-            this.#cell(vectorValue(batch.columns[i]!, row), type, precision),
-          );
+          const cells = printers.map((print, i) => print(vectorValue(batch.columns[i]!, row)));
           lines.push(cells.join(' | '));
         }
       if (words.includes('sorted')) lines.sort();
@@ -144,18 +146,37 @@ export class SqlScript {
       return `error: ${errorMessageOf(error)}`;
     }
   }
+}
 
-  #cell(value: ReturnType<typeof vectorValue>, type: SqlType, precision: Precision): string {
-    if (value === null) return 'NULL';
-    if (type === SqlType.JSON) return stringText(value as Uint8Array, SqlType.NCHAR);
-    if (value instanceof Uint8Array) return stringText(value, type) || "''";
-    if (type === SqlType.TIMESTAMP)
-      return formatTimestamp(value, precision, timeZone(this.#timezone)).replace(/\.0+$/u, '');
-    if (type === SqlType.BOOL) return String(value !== 0);
-    if (typeof value === 'bigint' || Number.isInteger(value)) return String(value);
-    // The last digits of a sum depend on the order of its terms.
-    return String(Number(value.toPrecision(type === SqlType.FLOAT ? 7 : 12)));
-  }
+type Value = ReturnType<typeof vectorValue>;
+
+/** Returns the function that prints a column's values. A formatter is fast only if it is reused. */
+function printerOf(
+  type: SqlType,
+  precision: Precision,
+  timezone: string,
+): (value: Value) => string {
+  if (type !== SqlType.TIMESTAMP) return (value) => cellOf(value, type);
+  const formatter = new TimestampFormatter(timeZone(timezone), precision, 'local');
+  const text = Buffer.alloc(MAX_TIMESTAMP_BYTES);
+  return (value) => {
+    if (value === null || value instanceof Uint8Array) return cellOf(value, type);
+    const end =
+      typeof value === 'bigint'
+        ? formatter.writeWide(text, 0, value)
+        : formatter.write(text, 0, value);
+    return text.toString('latin1', 0, end).replace(/\.0+$/u, '');
+  };
+}
+
+function cellOf(value: Value, type: SqlType): string {
+  if (value === null) return 'NULL';
+  if (type === SqlType.JSON) return stringText(value as Uint8Array, SqlType.NCHAR);
+  if (value instanceof Uint8Array) return stringText(value, type) || "''";
+  if (type === SqlType.BOOL) return String(value !== 0);
+  if (typeof value === 'bigint' || Number.isInteger(value)) return String(value);
+  // The last digits of a sum depend on the order of its terms.
+  return String(Number(value.toPrecision(type === SqlType.FLOAT ? 7 : 12)));
 }
 
 const OPERATIONS: Readonly<Record<string, (a: number, b: number) => number>> = {
