@@ -11,7 +11,7 @@ import { SocketClient } from '../../websocket/test/websocket-client.ts';
 import { Login, createUser, type Dialect } from './login.ts';
 
 const FIRST_SEED = Number(process.env['TDNODE_SEED'] ?? 1);
-const SEEDS = Array.from({ length: isFull ? 10 : 2 }, (_, i) => FIRST_SEED + i);
+const SEEDS = Array.from({ length: isFull ? 10 : 1 }, (_, i) => FIRST_SEED + i);
 const STEPS = 5;
 const CHILDREN = 10;
 const T = 1_700_000_000_000;

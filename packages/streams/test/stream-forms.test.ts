@@ -1,7 +1,7 @@
 /** Each kind of stream equals its plain query after late rows, corrections, crashes and a failover. */
 import { seededRandom } from '@tdnode/common';
 import { DirectServer, copyFiles, openWithTables, startCluster } from '@tdnode/testcluster';
-import { ManualClock, endPoint, sql, until } from '@tdnode/testkit';
+import { ManualClock, endPoint, sql, until, isFull } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { STREAM_DELAYS } from './windows.ts';
 
@@ -91,10 +91,12 @@ function changer(seed: number): (nowMs: number, kind?: 'rows') => string {
   };
 }
 
-test.each([
-  [1, 'update 1'],
-  [2, "precision 'ns'"],
-])('late rows, corrections and crashes: seed %i, %s', async (seed, options) => {
+const IN_MILLISECONDS = [1, 'update 1'] as const;
+const IN_NANOSECONDS = [2, "precision 'ns'"] as const;
+/** The shorter run keeps the precision that the model of a cluster's life lacks. */
+const HISTORIES = isFull ? [IN_MILLISECONDS, IN_NANOSECONDS] : [IN_NANOSECONDS];
+
+test.each(HISTORIES)('late rows, corrections and crashes: seed %i, %s', async (seed, options) => {
   const clock = new ManualClock();
   const settings = { sqlDialect: seed === 1 ? 3.3 : 3 };
   let { server, fs } = await openWithTables(clock, options, settings);

@@ -127,7 +127,7 @@ const TOPS: ((input: string) => string)[] = [
   (input) => `select first(x), last(x) from (${input})`,
 ];
 
-const SEEDS = Array.from({ length: isFull ? 60 : 4 }, (_, i) => i);
+const SEEDS = Array.from({ length: isFull ? 60 : 2 }, (_, i) => i);
 const QUERIES = 200;
 
 test.each(SEEDS)('parts give the same rows in the same order (seed %i)', async (seed) => {

@@ -3,13 +3,14 @@
  * row-at-a-time evaluator, and series and value functions against their definitions.
  */
 import { SqlType } from '@tdnode/common';
+import { isFull } from '@tdnode/testkit';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { column, query, text } from '../../test/world.ts';
 import type { Value, World } from '../../test/world.ts';
 
 const T = 1_600_000_000_000;
-const SEED = { seed: Number(process.env['TDNODE_SEED'] ?? 4711), numRuns: 400 };
+const SEED = { seed: Number(process.env['TDNODE_SEED'] ?? 4711), numRuns: isFull ? 400 : 200 };
 
 interface Row {
   readonly table: string;

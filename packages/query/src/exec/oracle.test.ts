@@ -5,6 +5,7 @@
  */
 import { SqlType } from '@tdnode/common';
 import type { TagValue } from '@tdnode/common';
+import { isFull } from '@tdnode/testkit';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { column, query, text } from '../../test/world.ts';
@@ -151,7 +152,7 @@ const filters = fc
 const orderKey = (row: readonly Value[]): string =>
   JSON.stringify(row, (_, value: unknown) => (typeof value === 'bigint' ? Number(value) : value));
 const bag = (rows: readonly Value[][]): string[] => rows.map(orderKey).sort();
-const SEED = { seed: 4711, numRuns: 300 };
+const SEED = { seed: 4711, numRuns: isFull ? 300 : 150 };
 
 test('projections', async () => {
   await fc.assert(

@@ -3,13 +3,14 @@
  * over several vgroups and random filters.
  */
 import { SqlType } from '@tdnode/common';
+import { isFull } from '@tdnode/testkit';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { column, query } from '../../test/world.ts';
 import type { Value, World } from '../../test/world.ts';
 
 const T = 1_600_000_000_000;
-const RUNS = { numRuns: 150, seed: 20_204 };
+const RUNS = { numRuns: isFull ? 150 : 75, seed: 20_204 };
 
 interface Row {
   readonly g: number | null;

@@ -16,7 +16,7 @@ import { connectTo, duckRows, isAmbiguous, mayLackMemory, openDuckDB } from './o
 import { makeCase, type Case, type Special } from './query.ts';
 
 const FIRST = Number(process.env['TDNODE_SEED'] ?? 0);
-const END = FIRST + Number(process.env['TDNODE_CASES'] ?? (isFull ? 50_000 : 500));
+const END = FIRST + Number(process.env['TDNODE_CASES'] ?? (isFull ? 50_000 : 250));
 const ONLY = process.env['TDNODE_ONLY'] as Special | undefined;
 /** The number of consecutive cases that share a data set. */
 const PER_DATA_SET = 500;

@@ -11,7 +11,7 @@ import { makeCase } from './shapes.ts';
 import type { Case } from './source.ts';
 
 const FIRST_SEED = Number(process.env['TDNODE_SEED'] ?? 20_210_801);
-const DATABASES = process.env['TDNODE_FULL'] === '1' ? 4000 : 160;
+const DATABASES = process.env['TDNODE_FULL'] === '1' ? 4000 : 80;
 const CASES = 25;
 /** The timeout of one part, generous enough for a busy machine. */
 const TIMEOUT_MS = 600_000;

@@ -77,17 +77,19 @@ test("the leader's link is cut and restored", async (context) => {
   await expectEqualLogs(hosts);
 });
 
-test("a one-way partition drops the leader's outgoing packets", async (context) => {
-  const hosts = await cluster(context);
-  const [leader, ...followers] = await byRole(hosts);
-  const load = await Load.start('d.mute', followers);
-  for (const { name } of followers) lab!.run('cut1', leader!.name, name);
-  await load.untilProgress();
-  lab!.run('heal');
-  await untilInSync(hosts, 'd');
-  await load.end('what the master sends vanishes', hosts);
-  await expectEqualLogs(hosts);
-});
+// The model of a cluster's life has such links in every run.
+if (isFull)
+  test("a one-way partition drops the leader's outgoing packets", async (context) => {
+    const hosts = await cluster(context);
+    const [leader, ...followers] = await byRole(hosts);
+    const load = await Load.start('d.mute', followers);
+    for (const { name } of followers) lab!.run('cut1', leader!.name, name);
+    await load.untilProgress();
+    lab!.run('heal');
+    await untilInSync(hosts, 'd');
+    await load.end('what the master sends vanishes', hosts);
+    await expectEqualLogs(hosts);
+  });
 
 test('all killed at once, two restarted', async (context) => {
   const hosts = await cluster(context);
@@ -102,18 +104,20 @@ test('all killed at once, two restarted', async (context) => {
   await expectEqualLogs(hosts);
 });
 
-test('rolling restart', async (context) => {
-  const hosts = await cluster(context);
-  const load = await Load.start('d.rolling', hosts);
-  for (const host of hosts) {
-    await host.stop('SIGTERM');
-    host.launch();
-    await untilInSync(hosts, 'd');
-  }
-  const { writer, reader } = await load.end('rolling restart', hosts);
-  expect([writer.failures, reader.failures]).toEqual([{}, {}]);
-  await expectEqualLogs(hosts);
-});
+// The rolling upgrade restarts real processes in every run.
+if (isFull)
+  test('rolling restart', async (context) => {
+    const hosts = await cluster(context);
+    const load = await Load.start('d.rolling', hosts);
+    for (const host of hosts) {
+      await host.stop('SIGTERM');
+      host.launch();
+      await untilInSync(hosts, 'd');
+    }
+    const { writer, reader } = await load.end('rolling restart', hosts);
+    expect([writer.failures, reader.failures]).toEqual([{}, {}]);
+    await expectEqualLogs(hosts);
+  });
 
 test('a follower that was offline catches up while writes continue', async (context) => {
   const hosts = await cluster(context);
