@@ -4,12 +4,13 @@ import { overlap, type Mark, type Reference, type Span } from './reference.ts';
 /**
  * What a stored result may be, from the strictest to the laxest:
  * - `kept`: what it was before the rule applied.
+ * - `whole`: the same, or a result that its select has had since, from all its rows.
  * - `earlier`: missing, or any result that its select has had.
  * - `partial`: the same, or the result of a part of such a window.
  *
  * None allows every result, so each comparison can fail.
  */
-export const LICENCES = ['kept', 'earlier', 'partial'] as const;
+export const LICENCES = ['kept', 'whole', 'earlier', 'partial'] as const;
 export type Licence = (typeof LICENCES)[number];
 
 /** A window of one partition of a continuous query. */
@@ -50,6 +51,15 @@ export const RULES = {
     manual: [STREAMS, 'those from which rows were removed'],
     licence: ({ interval, reference }) =>
       interval !== undefined && interval.from < reference.keptFrom && 'kept',
+  },
+  hiddenRowsStillCount: {
+    manual: [STREAMS, 'also reads the rows that `keep` hides'],
+    // The reference does not know when hidden rows are removed. Until then, their windows follow changes.
+    licence: ({ interval, marks, reference }) =>
+      interval !== undefined &&
+      interval.from < reference.keptFrom &&
+      lossesIn(interval, marks).length === 0 &&
+      'whole',
   },
   refillEndsLoss: {
     manual: [STREAMS, 'once its range has as many rows again'],

@@ -41,6 +41,8 @@ interface Slot {
   readonly earlier: Set<number | undefined>;
   /** The results of the parts of windows that begin here. A session, state or event window may be cut where a kept one begins. */
   readonly partial: Set<number>;
+  /** The results that the select has had under the licence `whole`, since `kept` was set. */
+  readonly whole: Set<number | undefined>;
   selected?: number | undefined;
   stored?: number | undefined;
   /** The result when no rule applied last, unless one has allowed it to change since. */
@@ -202,6 +204,7 @@ export class StreamCheck {
       founder: this.#founderOf(partition),
       earlier: new Set([undefined]),
       partial: new Set<number>(),
+      whole: new Set<number | undefined>(),
     };
     this.#slots.set(key, slot);
     return slot;
@@ -209,9 +212,14 @@ export class StreamCheck {
 }
 
 function allowedIn(slot: Slot, licence: Licence | undefined): (number | undefined)[] {
-  if (licence === undefined) slot.kept = slot.selected;
+  if (licence === undefined) {
+    slot.kept = slot.selected;
+    slot.whole.clear();
+    return [slot.kept];
+  }
+  if (licence === 'whole') slot.whole.add(slot.selected);
   else if (licence !== 'kept') slot.kept = undefined;
-  if (licence === undefined || slot.kept !== undefined) return [slot.kept];
+  if (slot.kept !== undefined) return [slot.kept, ...slot.whole];
   return licence === 'partial' ? [...slot.earlier, ...slot.partial] : [...slot.earlier];
 }
 
