@@ -291,6 +291,8 @@ export const Level = {
   tablePages: 40,
   /** Dnodes report the memory of their tables, and the mnode refuses those that would not fit. */
   tableMemory: 40,
+  /** The recalculation after an undrop names the tables that are back. */
+  returnedTables: 40,
 } as const;
 
 /** The highest level that this build supports. */
