@@ -135,8 +135,9 @@ export class SuccessorRows {
 
   async #send(): Promise<void> {
     const { database, environment } = this.#run;
-    // Under `update 2`, a NULL leaves the earlier value, as it would have without the drop.
-    const rule = updateOf(database.options) === 2 ? undefined : 'overwrite';
+    // Under `update 1` and 2, the rows meet the earlier ones as they would have without the drop.
+    // `update 0` would discard them, although their sender has seen them stored.
+    const rule = updateOf(database.options) === 0 ? 'overwrite' : undefined;
     const writers = [...this.#writers];
     this.#writers.clear();
     this.#waitingBytes = 0;

@@ -176,8 +176,11 @@ export class Reference {
 
   /** Gives a dropped table the rows and marks of the table that has continued it, which is dropped in its place. */
   merge(table: Table, successor: Table, state: 'dropped' | 'purged'): void {
+    // Under `update 0` the rows are written as by `insert or replace`, which cannot name a dropped column.
+    const keepsSpare =
+      this.update === MERGING_UPDATE || (this.update === 0 && this.spare.state === 'dropped');
     for (const row of successor.rows.values()) {
-      const kept = this.update === MERGING_UPDATE ? table.rows.get(row.ts)?.spare : undefined;
+      const kept = keepsSpare ? table.rows.get(row.ts)?.spare : undefined;
       this.put(table, { ...row, spare: row.spare ?? kept ?? null });
     }
     for (const site of successor.sites) table.sites.add(site);
