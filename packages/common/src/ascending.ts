@@ -46,7 +46,8 @@ export function* sortInSteps(numbers: Float64Array): Steps<Float64Array> {
   return source;
 }
 
-function ascends(numbers: Float64Array): boolean {
+/** Whether no number is less than the one before it. */
+export function ascends(numbers: ArrayLike<number>): boolean {
   for (let at = 1; at < numbers.length; at++) if (numbers[at - 1]! > numbers[at]!) return false;
   return true;
 }

@@ -1,3 +1,5 @@
+import { ascends } from '../ascending.ts';
+
 const EMPTY = 0;
 const MIN_BITS = 4;
 /** Slots after the last home slot, since probing does not wrap around. */
@@ -15,7 +17,8 @@ export class HashSet {
 
   /** `hashes` must be distinct. */
   constructor(hashes: Uint32Array = new Uint32Array(0)) {
-    this.#fill(hashes.toSorted());
+    // Sets are stored and sent in ascending order, and sorting a large one again would be a pause.
+    this.#fill(ascends(hashes) ? hashes : hashes.toSorted());
   }
 
   get size(): number {
