@@ -31,6 +31,7 @@ export type {
   RefillMachine,
   SnapshotFile,
   SnapshotSource,
+  PreparedInstall,
   StagedFile,
   StateMachine,
   Supply,

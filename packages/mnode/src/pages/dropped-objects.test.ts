@@ -1,3 +1,4 @@
+import { runSteps } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { DroppedObjects } from './dropped-objects.ts';
 
@@ -26,7 +27,7 @@ test('returns each kind of object as it was added, oldest first', () => {
   const dropped = new DroppedObjects();
   const all = [tableOf(2 ** 40, { undoId: 8 }), supertable, tableOf(5, { vgIds: [3] }), closed];
   for (const entry of all) dropped.add(entry);
-  for (const one of [dropped, new DroppedObjects(dropped.freeze())]) {
+  for (const one of [dropped, runSteps(DroppedObjects.load(dropped.freeze()))]) {
     expect([...one.values()]).toEqual(all);
     expect(all.map(({ id }) => one.get(id))).toEqual(all);
     expect([one.size, one.countOfChange(8), one.has(6)]).toEqual([4, 1, false]);

@@ -1,4 +1,4 @@
-import { exactText } from '@tdnode/common';
+import { exactText, type Steps } from '@tdnode/common';
 import type { Dropped } from '@tdnode/contracts';
 import { REMOVED, TIME, type Page } from './page.ts';
 import { PagedRows, rowOf } from './paged-rows.ts';
@@ -43,15 +43,21 @@ export interface DropFilter {
  * and normal tables are kept in pages, outside the heap. Each read of one returns a new object.
  */
 export class DroppedObjects {
-  readonly #rows: PagedRows;
-  readonly #others: Map<number, Dropped>;
+  readonly #rows = new PagedRows(DROPPED_NUMBERS, (page, row) => hashOfId(page.uid(row)));
+  readonly #others = new Map<number, Dropped>();
   readonly #tablesByVgroup = new Map<number, number>();
   readonly #tablesByChange = new Map<number, number>();
 
-  constructor({ pages, others }: FrozenDropped = { pages: [], others: new Map() }) {
-    this.#rows = new PagedRows(DROPPED_NUMBERS, (page, row) => hashOfId(page.uid(row)), pages);
-    this.#others = new Map(others);
-    for (const page of pages) for (let row = 0; row < page.rows; row++) this.#count(page, row, 1);
+  /** Rebuilds the objects that `freeze` has returned, a page at each step. */
+  static *load({ pages, others }: FrozenDropped): Steps<DroppedObjects> {
+    const objects = new DroppedObjects();
+    for (const [id, entry] of others) objects.#others.set(id, entry);
+    yield* objects.#rows.load(pages);
+    for (const page of pages) {
+      for (let row = 0; row < page.rows; row++) objects.#count(page, row, 1);
+      yield;
+    }
+    return objects;
   }
 
   get size(): number {

@@ -1,3 +1,4 @@
+import type { Steps } from '@tdnode/common';
 import { PAGE_ROWS, Page, REMOVED, type NewRow } from './page.ts';
 import { RowHash } from './row-hash.ts';
 
@@ -29,18 +30,21 @@ export class PagedRows {
   readonly #unshared = new Set<Page>();
   #size = 0;
 
-  /** `width` is the count of each row's numbers. The rows take over `pages`, and leave them unchanged. */
-  constructor(
-    width: number,
-    hashOf: (page: Page, row: number) => number,
-    pages: readonly Page[] = [],
-  ) {
+  /** `width` is the count of each row's numbers. */
+  constructor(width: number, hashOf: (page: Page, row: number) => number) {
     this.#width = width;
     this.#hashOf = hashOf;
+  }
+
+  /** Takes over `pages`, one at each step, and leaves them unchanged. There must be no rows yet. */
+  *load(pages: readonly Page[]): Steps<void> {
     for (const { rows, removedRows } of pages) this.#size += rows - removedRows;
     this.#hash.reserve(this.#size);
     const hashes = new Int32Array(pages.length === 0 ? 0 : PAGE_ROWS);
-    for (const page of pages) this.#adopt(page, hashes);
+    for (const page of pages) {
+      this.#adopt(page, hashes);
+      yield;
+    }
   }
 
   /** The number of rows. */

@@ -95,7 +95,7 @@ class Twins {
   }
 
   reopen() {
-    this.index = new TableIndex(this.index.freeze());
+    this.index = runSteps(TableIndex.load(this.index.freeze()));
   }
 }
 

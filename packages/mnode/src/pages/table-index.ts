@@ -1,4 +1,4 @@
-import { assert } from '@tdnode/common';
+import { assert, type Steps } from '@tdnode/common';
 import { REMOVED, TIME, UID, type Page } from './page.ts';
 import { PagedRows, rowOf } from './paged-rows.ts';
 import {
@@ -32,8 +32,8 @@ export interface FrozenIndex {
  * `Owner`). Methods that take no owner ignore those. An ordinal is valid until the next change.
  */
 export class TableIndex {
-  readonly #rows: PagedRows;
-  readonly #groups: TableGroups;
+  readonly #rows = new PagedRows(TABLE_NUMBERS, hashOfRow);
+  #groups = new TableGroups();
   /** The position of the page at which `tidy` goes on. */
   #tidyFrom = 0;
   #handOvers = 0;
@@ -44,13 +44,17 @@ export class TableIndex {
   #soughtSupertable: number | undefined;
   readonly #numbers = new Float64Array(TABLE_NUMBERS);
 
-  constructor({ pages, groups }: FrozenIndex = { pages: [], groups: [] }) {
+  /** Rebuilds an index that `freeze` has returned, a page at each step. */
+  static *load({ pages, groups }: FrozenIndex): Steps<TableIndex> {
     const sizes = new Int32Array(groups.length);
-    for (const page of pages)
-      for (let row = 0; row < page.rows; row++)
-        if (page.groups[row] !== REMOVED) sizes[page.groups[row]!]!++;
-    this.#groups = new TableGroups(groups, sizes);
-    this.#rows = new PagedRows(TABLE_NUMBERS, hashOfRow, pages);
+    for (const page of pages) {
+      countGroups(page, sizes);
+      yield;
+    }
+    const index = new TableIndex();
+    index.#groups = new TableGroups(groups, sizes);
+    yield* index.#rows.load(pages);
+    return index;
   }
 
   /** Number of tables. */
@@ -284,6 +288,10 @@ export function listOf({ pages, groups }: FrozenIndex, owner: Owner = 'catalog')
     group?.owner === owner ? group.supertableUid : LEFT_OUT,
   );
   return new TableList(pages, supertableUids);
+}
+
+function countGroups({ rows, groups }: Page, sizes: Int32Array): void {
+  for (let row = 0; row < rows; row++) if (groups[row] !== REMOVED) sizes[groups[row]!]!++;
 }
 
 function hashOfRow(page: Page, row: number): number {

@@ -1,6 +1,6 @@
 /** What both formats of the checkpoint file share: the header, the next ids and the records. */
 import { crc32 } from 'node:zlib';
-import { ByteReader, ByteWriter, CorruptionError } from '@tdnode/common';
+import { ByteReader, ByteWriter, CorruptionError, type Steps } from '@tdnode/common';
 import { decodeRecord, type SdbRecord } from '@tdnode/contracts';
 import { alertStateRecords } from './apply-alerts.ts';
 import { applyRecord } from './apply.ts';
@@ -17,6 +17,8 @@ export const HEADER_BYTES = 32;
 const MAGIC = 0x4e4d4454; // "TDMN"
 /** The checksum covers the file from here on. */
 const CHECKED_FROM = 16;
+/** Reading this many records takes about a millisecond. */
+const RECORDS_PER_STEP = 256;
 
 /** The versions of the file format. */
 export const Format = { flat: 1, paged: 2 } as const;
@@ -120,7 +122,7 @@ export function definitionsOf(
 }
 
 /** Reads the next ids and the records. The caller checks the reader for an error. */
-export function readDefinitions(reader: ByteReader): SdbState {
+export function* readDefinitions(reader: ByteReader): Steps<SdbState> {
   const state = emptyState();
   const nextUid = reader.f64();
   const nextVgId = reader.u32();
@@ -128,6 +130,7 @@ export function readDefinitions(reader: ByteReader): SdbState {
   for (let left = reader.varint(); left > 0 && reader.error === undefined; left--) {
     const bytes = reader.bytes(reader.varint());
     if (reader.error === undefined) applyRecord(state, decodeRecord(bytes));
+    if (left % RECORDS_PER_STEP === 0) yield;
   }
   state.nextUid = nextUid;
   state.nextVgId = nextVgId;

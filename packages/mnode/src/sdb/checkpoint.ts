@@ -8,7 +8,7 @@
  * gone.
  */
 import { crc32 } from 'node:zlib';
-import { ByteReader, CorruptionError, runSteps, type FileSystem } from '@tdnode/common';
+import { ByteReader, CorruptionError, runSteps, type FileSystem, type Steps } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
 import {
   CHECKPOINT_FILE,
@@ -40,16 +40,24 @@ export function emptyCheckpoint(): Checkpoint {
 
 /** Reads the checkpoint in `dir`. Returns an empty state if there is none. Throws CorruptionError. */
 export function readCheckpoint(fs: FileSystem, dir: string): Checkpoint {
-  const path = `${dir}/${CHECKPOINT_FILE}`;
-  if (!fs.exists(path)) return emptyCheckpoint();
+  if (!fs.exists(`${dir}/${CHECKPOINT_FILE}`)) return emptyCheckpoint();
+  return runSteps(checkpointSteps(fs, (name) => `${dir}/${name}`));
+}
+
+/** Reads a checkpoint in steps of about a millisecond. Throws CorruptionError. */
+export function* checkpointSteps(
+  fs: FileSystem,
+  pathOf: (name: string) => string,
+): Steps<Checkpoint> {
+  const path = pathOf(CHECKPOINT_FILE);
   const bytes = fs.readFile(path);
   const { format, version, body } = verifiedBody(bytes, path);
   const reader = new ByteReader(body);
-  const state = readDefinitions(reader);
-  const pages = new PageReader(fs, dir);
+  const state = yield* readDefinitions(reader);
+  const pages = new PageReader(fs, pathOf);
   try {
-    if (format === Format.flat) readFlatTables(reader, state);
-    else readDirectories(reader, state, pages);
+    if (format === Format.flat) yield* readFlatTables(reader, state);
+    else yield* readDirectories(reader, state, pages);
   } finally {
     pages.close();
   }

@@ -1,5 +1,6 @@
 /** Format 1 of the checkpoint, which lists every table. It is written until all dnodes can read format 2. */
 import { ByteWriter, type ByteReader, type Steps } from '@tdnode/common';
+import { PAGE_ROWS } from '../pages/page.ts';
 import { listOf } from '../pages/table-index.ts';
 import type { TableList } from '../pages/table-list.ts';
 import { beginWithTables } from './apply.ts';
@@ -59,12 +60,12 @@ function* encodeTables(list: TableList, pieces: Uint8Array[]): Steps<void> {
 }
 
 /** Reads what follows the records. The caller checks the reader for an error. */
-export function readFlatTables(reader: ByteReader, state: SdbState): void {
+export function* readFlatTables(reader: ByteReader, state: SdbState): Steps<void> {
   for (let left = reader.varint(); left > 0 && reader.error === undefined; left--)
-    readTables(reader, state);
+    yield* readTables(reader, state);
 }
 
-function readTables(reader: ByteReader, state: SdbState): void {
+function* readTables(reader: ByteReader, state: SdbState): Steps<void> {
   const db = state.dbs.get(reader.string());
   if (db === undefined) return reader.fail('tables of an unknown database');
   db.room = reader.u32();
@@ -82,6 +83,7 @@ function readTables(reader: ByteReader, state: SdbState): void {
     if (vgroup === undefined) return reader.fail('a table without a vgroup');
     db.tables.add(name, { uid, vgId, schemaUid, created });
     countTables(schema, vgroup, 1);
+    if (left % PAGE_ROWS === 0) yield;
   }
   return beginWithTables(db);
 }

@@ -121,13 +121,13 @@ function crcOf(parts: readonly Uint8Array[], initial: number): number {
 export class PageReader {
   readonly stored = noStoredPages();
   readonly #fs: FileSystem;
-  readonly #dir: string;
+  readonly #pathOf: (name: string) => string;
   /** Neighbouring pages are mostly in one file. */
   #open: { readonly file: PageFile; readonly handle: FileHandle } | undefined;
 
-  constructor(fs: FileSystem, dir: string) {
+  constructor(fs: FileSystem, pathOf: (name: string) => string) {
     this.#fs = fs;
-    this.#dir = dir;
+    this.#pathOf = pathOf;
   }
 
   addFile(file: PageFile): void {
@@ -145,7 +145,7 @@ export class PageReader {
     const isWhole = this.#handleOf(file).read(bytes, offset) === length;
     if (!isWhole || crc32(bytes) !== crc) {
       const what = isWhole ? 'checksum does not match' : 'the file is too short';
-      throw new CorruptionError(`${this.#dir}/${file.name}`, offset, what);
+      throw new CorruptionError(this.#pathOf(file.name), offset, what);
     }
     const page = decode(bytes.buffer);
     this.stored.places.set(page, { file, offset, crc });
@@ -160,7 +160,7 @@ export class PageReader {
   #handleOf(file: PageFile): FileHandle {
     if (this.#open?.file === file) return this.#open.handle;
     this.close();
-    const path = `${this.#dir}/${file.name}`;
+    const path = this.#pathOf(file.name);
     try {
       this.#open = { file, handle: this.#fs.open(path, 'read') };
     } catch (error) {

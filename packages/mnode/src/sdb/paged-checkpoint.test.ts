@@ -259,6 +259,66 @@ test.each([
   ]);
 });
 
+/** Copies the files of a snapshot to another mnode's disk. */
+function stage(snapshot, fs) {
+  fs.makeFolder('/staging');
+  return snapshot.files.map(({ name, size, crc }, at) => {
+    const bytes = snapshot.read(at, 0, size);
+    expect(crc32(bytes)).toBe(crc);
+    const handle = fs.open(`/staging/${at}`, 'create');
+    handle.write(bytes, 0);
+    handle.close();
+    return { name, path: `/staging/${at}` };
+  });
+}
+
+/** An mnode with 50 tables, which has begun to read another's large checkpoint. */
+function receivingLargeSnapshot(level, change = () => {}) {
+  const sender = Bench.withTables(20 * PAGE_ROWS, { level });
+  sender.checkpoint();
+  const snapshot = sender.machine.openSnapshot();
+  const bench = Bench.withTables(50);
+  bench.checkpoint();
+  const staged = stage(snapshot, bench.fs);
+  change(bench.fs, staged);
+  const prepared = bench.machine.prepareInstall(staged, snapshot.version);
+  const runTasks = () => {
+    while (bench.tasks.length > 0) bench.tasks.shift()();
+  };
+  return { sender, bench, prepared, runTasks };
+}
+
+test.each([Level.pagedCheckpoints, Level.pagedCheckpoints - 1])(
+  'a large snapshot of level %d is read in slices, and changes nothing until it is installed',
+  (level) => {
+    const { sender, bench, prepared, runTasks } = receivingLargeSnapshot(level);
+    expect(prepared.isReady).toBe(false);
+    runTasks();
+    expect([prepared.isReady, bench.machine.state.dbs.get('d').tables.size]).toEqual([true, 50]);
+    prepared.cancel();
+    prepared.install();
+    const digest = digestOf(sender.machine.state);
+    expect([digestOf(bench.machine.state), digestOn(bench.fs)]).toEqual([digest, digest]);
+  },
+);
+
+test('a cancelled reading closes its file, and stops', () => {
+  const { bench, prepared } = receivingLargeSnapshot();
+  expect(bench.fs.openPaths).toHaveLength(1);
+  prepared.cancel();
+  bench.tasks.shift()();
+  expect([bench.fs.openPaths, bench.tasks]).toEqual([[], []]);
+});
+
+test('a snapshot that was damaged after its transfer does not replace the checkpoint', () => {
+  const { bench, prepared, runTasks } = receivingLargeSnapshot(undefined, (fs, [pages]) =>
+    fs.damage(pages.path, (bytes) => bytes.with(-9, bytes.at(-9) ^ 1)),
+  );
+  runTasks();
+  expect(() => prepared.install()).toThrow(CorruptionError);
+  expect(readCheckpoint(bench.fs, DIR).state.dbs.get('d').tables.size).toBe(50);
+});
+
 test('a snapshot keeps its files while later checkpoints are written, and another mnode installs it', () => {
   const bench = Bench.withTables(100);
   bench.checkpoint();
@@ -268,14 +328,7 @@ test('a snapshot keeps its files while later checkpoints are written, and anothe
   bench.checkpoint();
   const other = Bench.withTables(50);
   other.checkpoint();
-  other.fs.makeFolder('/staging');
-  const staged = snapshot.files.map(({ name, size, crc }, at) => {
-    const bytes = snapshot.read(at, 0, size);
-    expect(crc32(bytes)).toBe(crc);
-    other.fs.open(`/staging/${name}`, 'create').write(bytes, 0);
-    return { name, path: `/staging/${name}` };
-  });
-  other.machine.install(staged, snapshot.version);
+  other.machine.install(stage(snapshot, other.fs), snapshot.version);
   expect([digestOf(other.machine.state), other.pageFiles.length]).toEqual([digest, 1]);
   snapshot.release();
   bench.checkpoint();

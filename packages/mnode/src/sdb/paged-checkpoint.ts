@@ -120,14 +120,18 @@ function writePages(writer: ByteWriter, pages: readonly Page[], stored: StoredPa
 }
 
 /** Reads what follows the records. The caller checks the reader for an error. Throws CorruptionError. */
-export function readDirectories(reader: ByteReader, state: SdbState, pages: PageReader): void {
+export function* readDirectories(
+  reader: ByteReader,
+  state: SdbState,
+  pages: PageReader,
+): Steps<void> {
   for (let left = reader.varint(); left > 0 && reader.error === undefined; left--)
     pages.addFile({ name: reader.string(), size: reader.u32(), crc: reader.u32() });
   for (let left = reader.varint(); left > 0 && reader.error === undefined; left--) {
     const db = state.dbs.get(reader.string());
     const droppedId = reader.f64();
     const fill = { room: reader.u32(), current: reader.u16() };
-    const directory = readDirectory(reader, pages);
+    const directory = yield* readDirectory(reader, pages);
     if (reader.error !== undefined) return;
     const ofDropped = state.droppedContents.get(droppedId);
     if (ofDropped !== undefined) Object.assign(ofDropped, directory);
@@ -136,11 +140,12 @@ export function readDirectories(reader: ByteReader, state: SdbState, pages: Page
   }
 }
 
-function readDirectory(reader: ByteReader, pages: PageReader): Directory {
+function* readDirectory(reader: ByteReader, files: PageReader): Steps<Directory> {
   const groups: GroupDefinition[] = [];
   for (let left = reader.varint(); left > 0 && reader.error === undefined; left--)
     groups.push({ owner: OWNERS[reader.u8()]!, supertableUid: reader.f64() });
-  const tables = new TableIndex({ groups, pages: readPages(reader, TABLE_NUMBERS, pages) });
+  const tablePages = yield* readPages(reader, TABLE_NUMBERS, files);
+  const tables = yield* TableIndex.load({ groups, pages: tablePages });
   const others = new Map<number, Dropped>();
   for (let left = reader.varint(); left > 0 && reader.error === undefined; left--) {
     // A copy, so that the entry does not keep the whole file in memory.
@@ -148,11 +153,12 @@ function readDirectory(reader: ByteReader, pages: PageReader): Directory {
     if (record.kind === 'putDropped') others.set(record.dropped.id, record.dropped);
     else reader.fail(`a record ${record.kind} among the dropped objects`);
   }
-  const dropped = new DroppedObjects({ others, pages: readPages(reader, DROPPED_NUMBERS, pages) });
+  const droppedPages = yield* readPages(reader, DROPPED_NUMBERS, files);
+  const dropped = yield* DroppedObjects.load({ others, pages: droppedPages });
   return { tables, dropped };
 }
 
-function readPages(reader: ByteReader, width: number, files: PageReader): Page[] {
+function* readPages(reader: ByteReader, width: number, files: PageReader): Steps<Page[]> {
   const pages: Page[] = [];
   for (let left = reader.varint(); left > 0 && reader.error === undefined; left--) {
     const rows = reader.varint();
@@ -162,6 +168,7 @@ function readPages(reader: ByteReader, width: number, files: PageReader): Page[]
     if (file === INLINE) pages.push(decode(reader.bytes(length).slice().buffer));
     else
       pages.push(files.read(file - 1, { offset: reader.u32(), crc: reader.u32(), length }, decode));
+    yield;
   }
   return pages;
 }

@@ -6,7 +6,14 @@ import {
   type Logger,
 } from '@tdnode/common';
 import type { SdbRecord } from '@tdnode/contracts';
-import type { Replica, Role, SnapshotSource, StagedFile, StateMachine } from '@tdnode/sync';
+import type {
+  PreparedInstall,
+  Replica,
+  Role,
+  SnapshotSource,
+  StagedFile,
+  StateMachine,
+} from '@tdnode/sync';
 import type { LogRecord } from '@tdnode/wal';
 import { applyRecord } from './apply.ts';
 import { BatchReader } from './batch.ts';
@@ -14,10 +21,16 @@ import { queueChanges } from './change-queue.ts';
 import { INLINE_PAGE_BYTES, type CheckpointFile } from './checkpoint-file.ts';
 import { CheckpointFolder } from './checkpoint-folder.ts';
 import { CheckpointRefill, openCheckpoint, type OpenedCheckpoint } from './checkpoint-refill.ts';
-import { checkpointImage, readCheckpoint, type CheckpointImage } from './checkpoint.ts';
+import {
+  checkpointImage,
+  readCheckpoint,
+  type Checkpoint,
+  type CheckpointImage,
+} from './checkpoint.ts';
 import type { EarlyCheckpoint } from './early-checkpoint.ts';
 import type { StoredPages } from './page-files.ts';
 import { UndecidedError, deposed, undone } from './refusals.ts';
+import { StagedCheckpoint } from './staged-checkpoint.ts';
 import type { SdbState } from './state.ts';
 import { CommitWaiters } from './commit-waiters.ts';
 
@@ -282,11 +295,26 @@ export class SdbMachine implements StateMachine {
     return this.#folder.openSnapshot(version);
   }
 
+  prepareInstall(files: readonly StagedFile[], version: number): PreparedInstall {
+    const staged = new StagedCheckpoint(this.#fs, files, this.#soon);
+    return {
+      get isReady() {
+        return staged.isReady;
+      },
+      install: () => this.#install(files, version, staged.finish()),
+      cancel: () => staged.cancel(),
+    };
+  }
+
   install(files: readonly StagedFile[], version: number): void {
+    this.prepareInstall(files, version).install();
+  }
+
+  #install(files: readonly StagedFile[], version: number, checkpoint: Checkpoint): void {
+    assert(checkpoint.version === version, 'the checkpoint must have the snapshot version');
     this.#folder.install(files);
-    this.#load(readCheckpoint(this.#fs, this.#dir));
+    this.#load(checkpoint);
     this.#folder.removeOutdated();
-    assert(this.#filesVersion === version, 'the checkpoint must have the snapshot version');
     this.outcomes.reject(new UndecidedError()); // A checkpoint does not show which proposals it includes, so their outcome is unknown.
   }
 

@@ -26,7 +26,7 @@ import type { Core, ReplicaOptions, ReplicaServices } from './replica-services.t
 import { replicasOn } from './replicas-on.ts';
 import { STATE_FILE, type SnapshotMeta } from './replica-state.ts';
 import { StateFile } from './state-file.ts';
-import type { StagedFile } from './state-machine.ts';
+import type { PreparedInstall } from './state-machine.ts';
 import { TickClock } from './tick-clock.ts';
 import { endTakeOver, isTakeOverRequested } from './take-over.ts';
 import { WritePause } from './write-pause.ts';
@@ -132,7 +132,7 @@ export class Replica {
       send: (to, parts, lane) => services.send(dnodeOf(to), parts, lane),
       term: () => this.#core.term,
       wants: ({ version, term }) => this.#core.needsSnapshot(version, term),
-      install: (files, snapshotMeta, time) => this.#install(files, snapshotMeta, time),
+      install: (prepared, snapshotMeta, time) => this.#install(prepared, snapshotMeta, time),
       lastTime: () => log.log.lastTime,
       peers: () => votersAndStandby(this.#core.config.config).filter((id) => id !== this.id),
       isLeader: () => this.#role === 'master',
@@ -917,7 +917,7 @@ export class Replica {
    * steps lets `openLog` recover from a crash between any two; see DESIGN.md. `time` is an upper
    * bound on the times at which the snapshot's writes were logged.
    */
-  #install(files: readonly StagedFile[], snapshotMeta: SnapshotMeta, time: number): void {
+  #install(prepared: PreparedInstall, snapshotMeta: SnapshotMeta, time: number): void {
     const { machine } = this.#services;
     const { version, term, config } = snapshotMeta;
     this.#log.log.raiseTime(time);
@@ -926,7 +926,7 @@ export class Replica {
       machine.filesVersion,
       this.#log.log.lastTime,
     );
-    machine.install(files, version);
+    prepared.install();
     this.#log.reset(snapshotMeta);
     this.#stateFile.setLogBase(snapshotMeta);
     this.#applier.applied = version;

@@ -77,6 +77,21 @@ export interface StateMachine {
    * the old files or the new ones. `filesVersion` is `version` afterwards.
    */
   install(files: readonly StagedFile[], version: number): void;
+  /**
+   * Begins to read a staged snapshot, and changes nothing yet. A machine whose `install` would block
+   * the event loop for long has this method. The result's `install` is then called instead.
+   */
+  prepareInstall?(files: readonly StagedFile[], version: number): PreparedInstall;
+}
+
+/** A snapshot that the machine reads over several iterations of the event loop. */
+export interface PreparedInstall {
+  /** Whether the reading has ended. It is polled on every tick. */
+  readonly isReady: boolean;
+  /** Like `StateMachine.install`. Throws the error of the reading, if there was one. */
+  install(): void;
+  /** Stops the reading, unless it has ended. */
+  cancel(): void;
 }
 
 /** An immutable file as the snapshot's sender describes it. */

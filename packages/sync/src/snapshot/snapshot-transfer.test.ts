@@ -3,7 +3,7 @@ import { seededRandom, silentLogger, type FileSystem } from '@tdnode/common';
 import { FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import type { StateMachine } from '../driver/state-machine.ts';
-import { encodeSnapshotFrame } from './frames.ts';
+import { decodeSnapshotFrame, encodeSnapshotFrame } from './frames.ts';
 import { SnapshotTransfer, type SnapshotTransferServices } from './snapshot-transfer.ts';
 
 const VG_ID = 2;
@@ -95,4 +95,48 @@ test('files that are being sent are released before a snapshot replaces them', (
     encodeSnapshotFrame(VG_ID, { kind: 'offer', ...head, snapshotMeta, time: 0, files: [] }),
   );
   expect(events).toEqual(['release', 'install']);
+});
+
+/** A follower whose machine is still reading a complete snapshot. */
+function preparing() {
+  const events: string[] = [];
+  const prepared = {
+    isReady: false,
+    install: () => void events.push('install'),
+    cancel: () => void events.push('cancel'),
+  };
+  const head = { from: SOURCE, to: SELF, term: 1, offerId: 65_537 };
+  const state = { isWanted: true };
+  const machine = { stagingFolder: '/restore', prepareInstall: () => prepared };
+  const transfer = follower(new MemoryFileSystem(), silentLogger, {
+    machine: machine as unknown as StateMachine,
+    wants: () => state.isWanted,
+    install: (one) => one.install(),
+    send: (_to, [frame]) => void events.push(decodeSnapshotFrame(frame, VG_ID).kind),
+  });
+  const receive = (body) => transfer.receive(encodeSnapshotFrame(VG_ID, { ...head, ...body }));
+  receive({ kind: 'offer', snapshotMeta, time: 0, files: [] });
+  return { transfer, prepared, state, events, receive };
+}
+
+test('the sender is kept waiting for as long as the machine reads the snapshot', () => {
+  const { transfer, prepared, events, receive } = preparing();
+  for (let tick = 0; tick < 500; tick++) {
+    transfer.tick();
+    expect(events.splice(0)).toEqual(['request']);
+    receive({ kind: 'chunk', file: 0, offset: 0, bytes: new Uint8Array(0) });
+  }
+  prepared.isReady = true;
+  transfer.tick();
+  expect(events).toEqual(['cancel', 'install', 'done']);
+});
+
+test('the reading is cancelled if the log catches up, or the replica closes', () => {
+  const caughtUp = preparing();
+  caughtUp.state.isWanted = false;
+  caughtUp.transfer.tick();
+  expect(caughtUp.events).toEqual(['request', 'cancel', 'done']);
+  const closed = preparing();
+  closed.transfer.close();
+  expect(closed.events).toEqual(['cancel']);
 });

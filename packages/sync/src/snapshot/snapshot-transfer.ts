@@ -8,7 +8,12 @@ import {
 } from '@tdnode/common';
 import type { ReplicaId } from '../core/types.ts';
 import type { SnapshotMeta } from '../driver/replica-state.ts';
-import type { SnapshotSource, StagedFile, StateMachine } from '../driver/state-machine.ts';
+import type {
+  PreparedInstall,
+  SnapshotSource,
+  StagedFile,
+  StateMachine,
+} from '../driver/state-machine.ts';
 import type { Bandwidth } from './bandwidth.ts';
 import {
   decodeSnapshotFrame,
@@ -71,11 +76,7 @@ export interface SnapshotTransferServices {
   /** Whether this snapshot may replace the log. */
   readonly wants: (snapshotMeta: SnapshotMeta) => boolean;
   /** Installs the snapshot. It and its metadata are durable when this returns. */
-  readonly install: (
-    files: readonly StagedFile[],
-    snapshotMeta: SnapshotMeta,
-    time: number,
-  ) => void;
+  readonly install: (prepared: PreparedInstall, snapshotMeta: SnapshotMeta, time: number) => void;
   /** The latest time at which a record of the log was written, in ms since 1970. */
   readonly lastTime: () => number;
   /** The other voters and the standby. */
@@ -110,6 +111,8 @@ export class SnapshotTransfer {
   readonly #refill: Refill | undefined;
   readonly #supplier: RefillSupplier | undefined;
   #incoming: FileTarget | undefined;
+  /** The machine's reading of the incoming files, once all have arrived. */
+  #prepared: PreparedInstall | undefined;
   #offers = 0;
   /** Ticks since the last incoming transfer. */
   #idleTicks = 0;
@@ -308,6 +311,7 @@ export class SnapshotTransfer {
   #tickIncoming(): void {
     this.#withStaging(this.#incoming!.from, () => {
       if (this.#incoming?.tick() === false) this.#stopReceiving();
+      else if (this.#prepared?.isReady === false) this.#incoming?.keepSenderWaiting();
     });
     this.#installIfComplete();
   }
@@ -392,19 +396,28 @@ export class SnapshotTransfer {
     const target = this.#incoming;
     const staging = target?.completedStaging;
     if (target === undefined || staging === undefined) return;
-    this.#incoming = undefined;
-    target.close();
+    const { from, offerId, snapshotMeta, time } = target;
     // The log may have caught up meanwhile. The staged files then stay for a while, in case they
     // are needed after all.
-    if (this.#services.wants(target.snapshotMeta)) {
+    if (this.#services.wants(snapshotMeta)) {
+      const prepared = (this.#prepared ??= this.#prepare(staging.staged(), snapshotMeta.version));
+      if (!prepared.isReady) return;
+      this.#stopReceiving();
       // Stop outgoing transfers first: they refer to their files by name, and the installed
       // snapshot may have different files with the same names.
       this.#stopSending();
-      this.#services.install(staging.staged(), target.snapshotMeta, target.time);
+      this.#services.install(prepared, snapshotMeta, time);
       staging.remove();
+    } else {
+      this.#stopReceiving();
     }
-    const { from, offerId, snapshotMeta } = target;
     this.#send(from, { kind: 'done', offerId, version: snapshotMeta.version });
+  }
+
+  #prepare(files: readonly StagedFile[], version: number): PreparedInstall {
+    const { machine } = this.#services;
+    if (machine.prepareInstall !== undefined) return machine.prepareInstall(files, version);
+    return { isReady: true, install: () => machine.install(files, version), cancel: () => {} };
   }
 
   #onDone({ from, offerId, version }: Extract<SnapshotFrame, { kind: 'done' }>): void {
@@ -419,6 +432,8 @@ export class SnapshotTransfer {
   }
 
   #stopReceiving(): void {
+    this.#prepared?.cancel();
+    this.#prepared = undefined;
     this.#incoming?.close();
     this.#incoming = undefined;
     this.#idleTicks = 0;

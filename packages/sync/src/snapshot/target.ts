@@ -97,6 +97,11 @@ export class FileTarget {
     return this.#silentTicks < SILENT_TICKS;
   }
 
+  /** Requests an empty chunk, so that neither side times out while no bytes are needed. */
+  keepSenderWaiting(): void {
+    this.#request(0, 0, 0);
+  }
+
   close(): void {
     this.#prefetch?.close();
     this.#staging.close();
@@ -106,9 +111,8 @@ export class FileTarget {
     const corrupt = this.#staging.check(CHECKED_BYTES, this.#prefetch);
     for (const name of corrupt) this.#onCorrupt?.(name);
     if (corrupt.length > 0) this.#requestNext();
-    // A file may still fail verification, so send an empty request to keep the sender from timing
-    // out.
-    if (this.#staging.next === undefined && this.#staging.isChecking) this.#request(0, 0, 0);
+    // A file may still fail verification, and must then be requested.
+    if (this.#staging.next === undefined && this.#staging.isChecking) this.keepSenderWaiting();
   }
 
   #requestNext(): void {
