@@ -77,6 +77,7 @@ export {
   sqlType as sqlTypeShape,
   schema as schemaShape,
   tagValue,
+  tagList,
   tagValues,
   uids as uidList,
   sqlDialect,

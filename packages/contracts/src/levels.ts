@@ -293,6 +293,10 @@ export const Level = {
   tableMemory: 40,
   /** The recalculation after an undrop names the tables that are back. */
   returnedTables: 40,
+  /** A supertable's tags may have more than 16 KiB, and it may have the tag for further labels. */
+  wideTags: 40,
+  /** Vnodes compute `histogram_quantile`. */
+  bucketQuantiles: 40,
 } as const;
 
 /** The highest level that this build supports. */

@@ -131,8 +131,18 @@ export const ValueTag = { null: 0, number: 1, negative: 2, bytes: 3, unsigned: 4
  */
 export const tagValue = leaf<TagValue>('tagValue', writeTagValue, readTagValue);
 
+/** A list with an item for each tag of a supertable, which may include `OVERFLOW_TAG`. */
+export function tagList<T>(item: Shape<T>): Shape<readonly T[]> {
+  const narrow = list(item, TAGS_MAX);
+  const wide = list(item, TAGS_MAX + 1);
+  return {
+    ...wide,
+    describe: (level) => (level >= Level.wideTags ? wide : narrow).describe(level),
+  };
+}
+
 /** One value per tag of a supertable. */
-export const tagValues = list(tagValue, TAGS_MAX);
+export const tagValues = tagList(tagValue);
 
 /** Validates a tag value like `tagValue.read`, and moves past it. */
 export function skipTagValue(reader: ByteReader): void {

@@ -60,5 +60,6 @@ export const aggregateName = nameFrom({
   [Level.rollupCoverage]: names(`
     bottom or null, elapsed sliding, increase_within, sample or null, sum or null, top or null,
     twa sliding, twa_area, value at mode`),
-  [Level.seriesRates]: names(`rate by series`),
+  // This is also the entry of `bucketQuantiles`.
+  [Level.seriesRates]: names(`histogram_quantile, rate by series`),
 });

@@ -15,14 +15,13 @@ import {
 } from '@tdnode/codec';
 import {
   COLUMNS_MAX,
-  TAGS_MAX,
   type DuplicateOptions,
   type SqlType,
   type SubmitMode,
   type TagValue,
 } from '@tdnode/common';
 import { MAX_ROW_WRITE_BYTES } from '../limits.ts';
-import { batchOf, name, precision, tagValue } from '../values.ts';
+import { batchOf, name, precision, tagList, tagValues } from '../values.ts';
 
 /**
  * HTTP path that takes `rowWrite` and returns `rowsWritten`. It is authorized like a
@@ -65,7 +64,7 @@ const table = struct({
    */
   rows: count,
   /** Used only if the table is created. */
-  tags: list(tagValue, TAGS_MAX),
+  tags: tagValues,
 });
 
 /** Within a dnode, tags may be in a form that the coordinator has yet to convert. */
@@ -78,7 +77,7 @@ const rowSet = struct({
   /** Missing tables are created from this supertable. Without it, they are an error. */
   supertable: optional(name),
   /** The tags that the tables give values for. Without it, all tags in their order. */
-  tagNames: optional(list(name, TAGS_MAX)),
+  tagNames: optional(tagList(name)),
   /** The unit of TIMESTAMP values, which are ticks since 1970. Without it, the database's. */
   precision: optional(precision),
   columns: list(column, COLUMNS_MAX),

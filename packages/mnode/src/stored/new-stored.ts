@@ -46,6 +46,8 @@ function checkSelects(context: Context, statement: CreateStored): void {
       requireLevel(context, Level.lateralJoins, 'a stored lateral join');
     if (expressionsOf(branch).some((one) => someExpression(one, hasBucketOptions)))
       requireLevel(context, Level.namedArguments, 'a stored call with named arguments');
+    if (expressionsOf(branch).some((one) => someExpression(one, isHistogramQuantile)))
+      requireLevel(context, Level.bucketQuantiles, 'a stored histogram_quantile');
     if (branch.pivot === undefined) continue;
     requireLevel(context, Level.pivot, 'a stored pivot');
     if (branch.pivot.lists.some((list) => list.query !== undefined))
@@ -58,6 +60,10 @@ function checkSelects(context: Context, statement: CreateStored): void {
 
 function isFilteredLastRow(part: Expression): boolean {
   return part.kind === 'call' && part.name === 'last_row' && part.filter !== undefined;
+}
+
+function isHistogramQuantile(part: Expression): boolean {
+  return part.kind === 'call' && part.name === 'histogram_quantile';
 }
 
 /** Other named arguments are stored by position, which older dnodes read. */

@@ -6,14 +6,16 @@ import { SqlType, invalidOperation, syntaxError } from '@tdnode/common';
 import type { Call, Expression } from '@tdnode/sql';
 import type { FunctionDefinition } from '../functions/aggregator.ts';
 import { tolerantIncrease } from '../functions/consecutive.ts';
+import { histogramQuantile } from '../functions/histogram-quantile.ts';
 import { valueAtLast } from '../functions/row-value.ts';
 import { findFunction } from '../functions/table.ts';
 import type { Expr, Exprs } from '../logical/expr.ts';
 import type { ValueType } from '../scalar/scalar-function.ts';
-import { BIGINT, NULL, isTemporal, typeOf } from '../scalar/value-types.ts';
+import { BIGINT, DOUBLE, NULL, isTemporal, isText, typeOf } from '../scalar/value-types.ts';
 import { asNumberLiteral, foldNumber } from './constant.ts';
 import type { BoundCall, Site } from './context.ts';
 import { bindConjuncts, bindExpression } from './expression.ts';
+import { hasParametersOf } from './open-parameters.ts';
 import { bindParameters, checkCount } from './parameters.ts';
 import { sortKeysOf } from './sort-keys.ts';
 import { comparedForm } from './equal-intervals.ts';
@@ -25,7 +27,7 @@ export function bindAggregateCall(call: Call, site: Site): BoundCall {
 
 /** The same with the meaning that the name has in that table. */
 export function bindPlainCall(written: Call, site: Site): BoundCall {
-  const call = withoutWithinGroup(written, site);
+  const call = withFractionLast(withoutWithinGroup(written, site), site);
   const { context, scope } = site;
   const { keepsNullRows } = context.dialect;
   const definition = formOf(call, keepsNullRows);
@@ -115,7 +117,25 @@ function packed(
   if (packs === undefined)
     return definition.name === 'count distinct' ? comparedForm(first, site.context) : first;
   if (args[1] === undefined) throw invalidOperation('invalid parameters', `usage: ${doc.usage}`);
-  return exprs.call(packs, [first, bindArgument(args[1], definition, site)!]);
+  const pair = [first, bindArgument(args[1], definition, site)!];
+  // Text that is no number becomes NULL in every dialect, so that its row is skipped.
+  const numbers = pair.map((one) => (isText(one) ? exprs.call('cast', [one], DOUBLE) : one));
+  return exprs.call(packs, numbers);
+}
+
+/** `histogram_quantile` has its fraction first, as in PromQL, but constants must follow the columns. */
+function withFractionLast(call: Call, { context }: Site): Call {
+  if (call.name !== histogramQuantile.name) return call;
+  const [fraction, ...columns] = call.args;
+  const isConstant =
+    fraction !== undefined &&
+    (hasParametersOf('float8', fraction, context.environment) ||
+      foldNumber(asNumberLiteral(fraction, context.environment)) !== undefined);
+  if (isConstant && columns.length === 2) return { ...call, args: [...columns, fraction] };
+  throw invalidOperation(
+    'invalid parameters',
+    `usage: ${histogramQuantile.doc.usage}, with a constant fraction such as 0.99`,
+  );
 }
 
 /** Makes the key of `within group` an argument: `percentile_cont(0.9)` of x is `percentile(x, 90)`. */

@@ -16,6 +16,7 @@ import { firstMax, lastMax } from './edge-max.ts';
 import { firstTime, lastTime } from './edge-time.ts';
 import { elapsed, slidingElapsed } from './elapsed.ts';
 import { first } from './first.ts';
+import { histogramQuantile } from './histogram-quantile.ts';
 import { histogram } from './histogram.ts';
 import { hyperloglog } from './hyperloglog.ts';
 import { increaseWithin } from './increase-within.ts';
@@ -67,6 +68,7 @@ export const allFunctions: readonly FunctionDefinition[] = [
   firstMax,
   firstTime,
   histogram,
+  histogramQuantile,
   hyperloglog,
   increase,
   increaseWithin,

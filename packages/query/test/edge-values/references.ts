@@ -198,6 +198,11 @@ export const REFERENCES: Readonly<Record<string, Reference>> = {
     of: ({ numbers }) =>
       `{"lower_bin":0, "upper_bin":"inf", "count":${numbers.filter((value) => value > 0).length}}`,
   },
+  // One bucket has no quantile, whatever its count. See testdata/histogram-quantile.txt for results.
+  histogram_quantile: {
+    sql: "histogram_quantile(0.5, '+Inf', $)",
+    of: () => null,
+  },
   hyperloglog: { sql: 'hyperloglog($)', of: ({ values }) => distinct(values).length },
   increase: { sql: 'increase($)', of: increase, scale: linear },
   increase_within: { sql: 'increase_within($)', of: increase, scale: linear },

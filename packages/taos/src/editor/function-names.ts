@@ -57,6 +57,7 @@ export const FUNCTION_NAMES: readonly string[] = [
   'floor',
   'greatest',
   'histogram',
+  'histogram_quantile',
   'hour',
   'hyperloglog',
   'if',
