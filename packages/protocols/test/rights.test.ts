@@ -91,3 +91,23 @@ test.each([
   expect([response.status, await response.text()]).toEqual([405, expect.stringContaining('POST')]);
   expect(await root.sql('select count(*) from mine.kept')).toEqual([[1]]);
 });
+
+test('a dropped series that max_tables keeps from returning is refused at once, beside a live one', async () => {
+  await root.sql(
+    'create database capped vgroups 3',
+    'create table capped.m (ts timestamp, v double) tags (n int)',
+    "create user capped pass 'p' privilege none max_tables 3",
+    'grant insert on capped.m to capped',
+  );
+  const sender = new ProtocolClient(dnode, 'capped:p');
+  const send = (time: number, ...series: number[]): Promise<string[]> =>
+    sender.write(
+      'capped',
+      series.map((n) => `m,n=${n} v=1 ${time}`),
+    );
+  await send(T - 1, 0, 1, 2);
+  await root.sql('drop tables from capped.m where n = 0');
+  await send(T - 1, 4);
+  expect(await send(T, 0, 1, 2)).toEqual([expect.stringMatching(/^1: .*capped may have 3/u)]);
+  expect(await root.sql(`select count(*) from capped.m where ts = ${T}000`)).toEqual([[2]]);
+});

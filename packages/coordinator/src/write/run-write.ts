@@ -11,7 +11,7 @@ import { Submission, type VgroupSubmit } from './submission.ts';
 import { failureOf } from './write-errors.ts';
 
 /** The tables and rows that earlier attempts of a write have stored. */
-export type Progress = Pick<Submission, 'storedTables' | 'storedRows' | 'discardedRows'>;
+export type Progress = Pick<Submission, 'storedTables' | 'storedRows' | 'discardedRows' | 'excuse'>;
 
 /** The rows of one write. */
 export interface WriteSource<Result> {

@@ -38,7 +38,7 @@ export class Submission {
   #storedTables: Set<number> | undefined;
   #storedRows = 0;
   /** After an attempt with outdated tables that stored a part: the series that it left, and its error. */
-  #remainder: { readonly tagHashes: ReadonlySet<number>; readonly error: TaosError } | undefined;
+  #remainder: { readonly tagHashes: Set<number>; readonly error: TaosError } | undefined;
   #discardedRows = 0;
 
   constructor(vnodes: Pick<VnodeService, 'write'>) {
@@ -58,6 +58,11 @@ export class Submission {
   /** Rows that vgroups have accepted, but discarded by the rule `ignore`. */
   get discardedRows(): number {
     return this.#discardedRows;
+  }
+
+  /** Notes a series that the writer has refused since the last attempt, so that a retry may lack it. */
+  excuse(tagHash: number): void {
+    this.#remainder?.tagHashes.delete(tagHash);
   }
 
   /**

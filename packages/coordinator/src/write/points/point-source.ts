@@ -129,6 +129,7 @@ export class PointSource implements WriteSource<PointsWritten> {
       this.#result = outcomeOf(batch);
       return [];
     }
+    if (storedTables !== undefined) excuseRefusedSeries(batch, progress);
     return growing.length === 0
       ? this.#encode(batch, meta, storedTables)
       : this.#grow(growing, batch).then(() => yieldIfLong(countRows(batch)));
@@ -289,6 +290,15 @@ export class PointSource implements WriteSource<PointsWritten> {
     if (updateOf(options) !== 0 || !this.#catalog.canCompleteRows) return false;
     return used.some(({ stored }) => stored!.fields.size > 1);
   }
+}
+
+/** A series whose table was dropped may get no new one, as at `max_tables`. It still has its old hash. */
+function excuseRefusedSeries({ used, series }: PointBatch, progress: Progress): void {
+  for (const rows of used)
+    for (const row of rows.refused.keys()) {
+      const refused = rows.series[row]!;
+      if (series.uids[refused] === 0) progress.excuse(series.tagHashes[refused]!);
+    }
 }
 
 function countRows({ used }: PointBatch): number {
