@@ -12,6 +12,7 @@ export {
   invalidOperation,
   errorMessageOf,
   syntaxError,
+  withHint,
   type TaosErrorOptions,
   reasonOf,
 } from './errors/taos-error.ts';
@@ -116,7 +117,7 @@ export { nodeFileSystem } from './fs/node-file-system.ts';
 export type { FileFinding, RepairReport } from './fs/file-finding.ts';
 export { replaceFile } from './fs/replace-file.ts';
 export { copyAside, copyFile, setAside } from './fs/set-aside.ts';
-export { isTooLarge } from './accounts/refusals.ts';
+export { isNeverFitting, isTooLarge } from './accounts/refusals.ts';
 export { ScratchDisk, spillDisk } from './fs/scratch-disk.ts';
 export type { ScratchFile, SpillFolder } from './fs/scratch-disk.ts';
 export { Trash } from './fs/trash.ts';
@@ -261,6 +262,10 @@ export {
   TABLE_COMMENT_MAX,
   TABLE_NAME_MAX,
   TAGS_MAX,
+  NARROW_TAG_BYTES_MAX,
+  OVERFLOW_TAG,
+  countedTags,
+  isOverflowTag,
   isPseudoColumn,
   rowBytes,
   widthInRow,

@@ -12,6 +12,7 @@ import {
   type ReadPoints,
   type SeriesKey,
 } from '@tdnode/coordinator';
+import { metricKey } from './prometheus/metric-key.ts';
 
 /**
  * A field's value. These protocols do not distinguish integers from floats, so a number goes into
@@ -35,8 +36,11 @@ export interface Point extends SeriesKey {
  */
 export function readPoints(points: readonly (Point | string | undefined)[]): ReadPoints {
   return (batch) => {
-    for (const [i, point] of points.entries())
+    const { part } = batch;
+    for (let i = part.start.offset; i < points.length && !part.endsAt(i, i); i++) {
+      const point = points[i];
       if (point !== undefined) addPoint(batch, point, i + 1);
+    }
   };
 }
 
@@ -47,13 +51,17 @@ export function addPoint(batch: PointBatch, point: Point | string, line: number)
   if (reason !== undefined) batch.refuse(line, reason);
 }
 
+/** The most labels of a point that `hasLabels`. It bounds the work for a list that many points share. */
+export const LABELS_MAX = 1024;
+
 /** Half a surrogate pair, which JSON can encode and UTF-8 cannot. */
 const LONE_SURROGATE = /\p{Cs}/u;
 
 /** Checked before the key is built, since points may share one long list of tags. */
-function keyProblem({ measurement, tags, fields }: Point): string | undefined {
+function keyProblem({ measurement, tags, fields, hasLabels }: Point): string | undefined {
   if (fields.length === 0) return `a point of "${measurement}" has no fields`;
-  if (tags.length > TAGS_MAX) return `a series has at most ${TAGS_MAX} tags`;
+  const maxTags = hasLabels ? LABELS_MAX : TAGS_MAX;
+  if (tags.length > maxTags) return `a series has at most ${maxTags} tags`;
   const length = tags.reduce(
     (sum, [name, value]) => sum + name.length + value.length,
     measurement.length,
@@ -68,6 +76,7 @@ function addRow(batch: PointBatch, point: Point, line: number): string | undefin
   const series = batch.seriesOf(name, 0, name.length, () => {
     if ([measurement, ...tags.flat()].some((text) => LONE_SURROGATE.test(text)))
       return `the name or a tag of "${measurement}" is not valid Unicode`;
+    if (point.hasLabels) return metricKey(measurement, tags);
     const key = seriesKey(measurement, tags);
     return typeof key === 'string' || table === undefined ? key : { ...key, table };
   });

@@ -2,7 +2,14 @@
  * Maps errors to HTTP statuses for other tools' protocols. Senders discard their data after a 4xx
  * and retry after a 503, so a 4xx is used only where a retry cannot succeed.
  */
-import { cutText, BoundedError, ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
+import {
+  cutText,
+  BoundedError,
+  ErrorCode,
+  TaosError,
+  errorMessageOf,
+  isNeverFitting,
+} from '@tdnode/common';
 import {
   UnsupportedEncodingError,
   asTaosError,
@@ -31,6 +38,7 @@ export function failureStatus(error: unknown): number | undefined {
   if (error instanceof BadRequestError) return 400;
   if (error instanceof UnsupportedEncodingError) return 415;
   if (!(error instanceof TaosError)) return undefined;
+  if (isNeverFitting(error)) return 413;
   return statuses.get(error.code) ?? (isPermanent(error) ? 400 : 503);
 }
 

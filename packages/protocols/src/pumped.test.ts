@@ -13,7 +13,7 @@ import { parseJson } from './body-text.ts';
 import { keyRewriteOf } from './line-protocol/key-rewrite.ts';
 import { LineParser } from './line-protocol/line-parser.ts';
 import { pointOfJson, pointsOfLines } from './opentsdb/put.ts';
-import { readRequest as readOtlp } from './otlp/points.ts';
+import { chunksOf } from './otlp/points.ts';
 import { readReadRequest } from './prometheus/read-request.ts';
 import { readWriteRequest2 } from './prometheus/write-request-2.ts';
 import { StatsdCollector } from './statsd/collector.ts';
@@ -36,7 +36,9 @@ function statsd(text: string): void {
 }
 
 function otlp(text: string): void {
-  readOtlp(parseJson(bytesOf(text)), text.length, () => {});
+  Array.from(
+    chunksOf(parseJson(bytesOf(text)), text.length, { exemplars: 0, exponentialHistograms: 0 }),
+  );
 }
 
 function histogram(attribute: string, members: string): string {

@@ -205,16 +205,6 @@ describe('schema growth', () => {
     expect(refused.flat()).toEqual([]);
     expect(await sql('select count(*) from d.busy')).toEqual([[12]]);
   });
-
-  test('a request that would take too much memory is refused with 413', async () => {
-    const sparse = [
-      `sparse ${many(1000, (i) => `f${i}=1`).join()} 1`,
-      ...many(20_000, (i) => `sparse f0=1 ${i}`),
-    ];
-    const { status, text } = await client.post('/write?db=d&precision=s', sparse.join('\n'));
-    expect([status, text]).toEqual([413, expect.stringContaining('smaller requests')]);
-    expect(await metric('query_memory_bytes')).toBe(0);
-  });
 });
 
 describe('times', () => {

@@ -77,6 +77,11 @@ function version2(all: readonly Series[]): Uint8Array {
   });
 }
 
+/** The body of a remote write. */
+export function writeRequestOf(version: 1 | 2, series: readonly Series[]): Buffer {
+  return compressSync(Buffer.from(version === 1 ? version1(series) : version2(series)));
+}
+
 /** The messages, strings or eight-byte values with this field number. */
 function fieldsOf(bytes: Uint8Array, wanted: number): Buffer[] {
   const reader = new PbfReader(bytes);
@@ -150,8 +155,7 @@ export class ProtocolClient {
       version === 1
         ? 'application/x-protobuf'
         : 'application/x-protobuf;proto=io.prometheus.write.v2.Request';
-    const body = compressSync(Buffer.from(version === 1 ? version1(series) : version2(series)));
-    return this.post(`/api/v1/write?db=${db}`, body, {
+    return this.post(`/api/v1/write?db=${db}`, writeRequestOf(version, series), {
       'content-type': type,
       'content-encoding': 'snappy',
     });

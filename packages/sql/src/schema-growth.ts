@@ -8,6 +8,7 @@ import {
   SqlType,
   TAGS_MAX,
   TAG_BYTES_MAX,
+  countedTags,
   declaredType,
   hasLength,
   rowBytes,
@@ -39,6 +40,14 @@ export interface SchemaSize {
   readonly tagBytes: number;
   readonly hasJsonTag: boolean;
 }
+
+/** The limits that depend on the feature level. */
+export interface ByteLimits {
+  readonly rowBytesMax: number;
+  readonly tagBytesMax: number;
+}
+
+const WIDEST: ByteLimits = { rowBytesMax: ROW_BYTES_MAX, tagBytesMax: TAG_BYTES_MAX };
 
 /** Whether `own` holds every value of `wanted` exactly, apart from the length of strings. */
 export function holdsType(own: SqlType, wanted: SqlType): boolean {
@@ -106,23 +115,27 @@ export function planSchemaGrowth(
 
 /** Measures a schema for `exceededLimit`. */
 export function schemaSize({ columns, tags }: TableShape): SchemaSize {
+  const counted = countedTags(tags);
   return {
     columns: columns.length,
-    tags: tags.length,
+    tags: counted.length,
     columnBytes: rowBytes(columns),
-    tagBytes: rowBytes(tags),
+    tagBytes: rowBytes(counted),
     hasJsonTag: tags.some(({ type }) => type === SqlType.JSON),
   };
 }
 
 /** Describes the first of the mnode's limits that a schema exceeds. A field is a column other than the timestamp. */
-export function exceededLimit(size: SchemaSize, rowBytesMax = ROW_BYTES_MAX): string | undefined {
+export function exceededLimit(
+  size: SchemaSize,
+  { rowBytesMax, tagBytesMax }: ByteLimits = WIDEST,
+): string | undefined {
   if (size.hasJsonTag && size.tags > 1) return 'a JSON tag must be the only tag';
   if (size.tags > TAGS_MAX) return `at most ${TAGS_MAX} tags`;
   if (size.columns + size.tags > COLUMNS_MAX)
     return `at most ${COLUMNS_MAX - 1} fields and tags together`;
   if (size.columnBytes > rowBytesMax) return tooWide('fields', size.columnBytes, rowBytesMax);
-  if (size.tagBytes > TAG_BYTES_MAX) return tooWide('tags', size.tagBytes, TAG_BYTES_MAX);
+  if (size.tagBytes > tagBytesMax) return tooWide('tags', size.tagBytes, tagBytesMax);
   return undefined;
 }
 

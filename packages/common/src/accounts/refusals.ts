@@ -29,6 +29,13 @@ export interface Growth {
   readonly bytes: number;
 }
 
+const ALONE = 'this request or session alone needs';
+
+/** Whether an error is that of `neverFits`, so that the same request will get it again. */
+export function isNeverFitting({ code, detail }: TaosError): boolean {
+  return code === ErrorCode.QRY_NOT_ENOUGH_BUFFER && detail?.startsWith(ALONE) === true;
+}
+
 /** Refuses work that would not fit even if it were alone. The current limit plays no part. */
 export function neverFits({ pool, resource, census, owner, bytes }: Growth): TaosError | undefined {
   if (!isMemory(resource)) return undefined;
@@ -37,7 +44,7 @@ export function neverFits({ pool, resource, census, owner, bytes }: Growth): Tao
     held + bytes <= cap
       ? undefined
       : refused(
-          `this request or session alone needs ${held + bytes} bytes of ${name}, and the dnode allows ${cap}: use fewer rows, columns, groups or open statements, or raise the limit`,
+          `${ALONE} ${held + bytes} bytes of ${name}, and the dnode allows ${cap}: use fewer rows, columns, groups or open statements, or raise the limit`,
         );
   return (
     check(own?.memoryBytes ?? 0, pool.userCapBytes, USER_MEMORY) ??

@@ -101,3 +101,13 @@ export function invalidOperation(reason: string, detail?: string, position?: num
     ...(position !== undefined && { position }),
   });
 }
+
+/** The same error, with a hint at the end of its detail. */
+export function withHint(error: TaosError, hint: string): TaosError {
+  const { code, message, position, code3 } = error;
+  const cause = error.detail ?? reasonOf(error) ?? message;
+  return new TaosError(code, message, {
+    detail: `${cause}; ${hint}`,
+    ...(position !== undefined && { position }),
+  }).withCode3(code3);
+}

@@ -6,8 +6,10 @@ import { SqlType, isStringType } from './sql-type.ts';
 export const ROW_BYTES_MAX = 65_536;
 /** The same in TDengine 2.1.2, and below the feature level `wideRows`. A longer row is called wide. */
 export const NARROW_ROW_BYTES_MAX = 16_384;
-/** The maximum bytes of all tags together. */
-export const TAG_BYTES_MAX = 16_384;
+/** The maximum bytes of all tags together, as they are declared. */
+export const TAG_BYTES_MAX = 262_144;
+/** The same in TDengine, and below the feature level `wideTags`. It also bounds each single tag. */
+export const NARROW_TAG_BYTES_MAX = 16_384;
 /** The maximum number of columns and tags of a table together. */
 export const COLUMNS_MAX = 1024;
 /** The maximum number of tags of a supertable. */
@@ -16,6 +18,24 @@ export const TAGS_MAX = 128;
 export const COLUMN_NAME_MAX = 64;
 /** The maximum bytes of the name of a table. */
 export const TABLE_NAME_MAX = 192;
+
+/**
+ * The tag that holds, as a JSON object, those labels of a series that cannot have tags of their own.
+ * The limits of tags do not count it, so that a full supertable can still get it.
+ */
+export const OVERFLOW_TAG = { name: '_more_labels', type: SqlType.BINARY, bytes: 65_000 } as const;
+
+type TagShape = Pick<Column, 'name' | 'type' | 'bytes'>;
+
+/** Whether a tag is `OVERFLOW_TAG`, and not just one of its name. */
+export function isOverflowTag({ name, type, bytes }: TagShape): boolean {
+  return name === OVERFLOW_TAG.name && type === OVERFLOW_TAG.type && bytes === OVERFLOW_TAG.bytes;
+}
+
+/** The tags to which `TAGS_MAX` and the limits of bytes apply. */
+export function countedTags<Tag extends TagShape>(tags: readonly Tag[]): Tag[] {
+  return tags.filter((tag) => !isOverflowTag(tag));
+}
 
 /** Whether the name is that of a pseudocolumn, which no column or tag may have. */
 export function isPseudoColumn(name: string): boolean {

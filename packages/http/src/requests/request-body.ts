@@ -16,14 +16,13 @@ import type { Login } from '@tdnode/rpc';
 import { BodyPool } from './body-pool.ts';
 import type { RestRequest } from './rest-request.ts';
 
-/** Applies before and after gzip. */
+/** Applies before and after gzip, unless a route allows more. */
 const MAX_BODY_BYTES = 8 * 1024 * 1024;
 /** This much of a rejected body is drained, so that the client gets to read the response. */
 const MAX_DISCARDED_BYTES = 8 * MAX_BODY_BYTES;
 /** Longer bodies are parsed one at a time, with room for short requests between them. */
 const LONG_BODY_BYTES = 1024 * 1024;
 
-const GZIP = gzipUpTo(MAX_BODY_BYTES, tooLarge);
 const pool = new BodyPool();
 
 /** A body in a `Content-Encoding` that its route does not take. Its status is 415. */
@@ -57,20 +56,20 @@ export class RequestBody {
 
   /**
    * Returns the whole body, once, and valid until `release`. `compression` is one that the protocol
-   * always applies. Rejects with TaosError, and also if the client disconnects.
+   * always applies, and `maxBytes` replaces the usual limit. Rejects with TaosError, and also if the client disconnects.
    */
-  read(compression?: Compression): Promise<Buffer> {
+  read(compression?: Compression, maxBytes = MAX_BODY_BYTES): Promise<Buffer> {
     const { headers } = this.#request.raw;
     const declared = Number(headers['content-length']);
     const isPlain = compression === undefined && headers['content-encoding'] === undefined;
     const isShort = declared > 0 && declared < PAGE_BYTES;
     if (isPlain && isShort && this.#receiving === undefined) return this.#readShort(declared);
-    return this.#readInTurn(compression);
+    return this.#readInTurn(compression, maxBytes);
   }
 
-  /** Begins to collect the body before `read` is called. */
+  /** Begins to collect a short body before `read` is called. */
   startReading(): void {
-    this.#receiving = this.#receive();
+    this.#receiving = this.#receive(MAX_BODY_BYTES);
     this.#receiving.catch(() => undefined); // reported by `read`, if that is called
   }
 
@@ -104,11 +103,11 @@ export class RequestBody {
     });
   }
 
-  async #readInTurn(compression: Compression | undefined): Promise<Buffer> {
-    const input = await (this.#receiving ?? this.#receive());
+  async #readInTurn(compression: Compression | undefined, maxBytes: number): Promise<Buffer> {
+    const input = await (this.#receiving ?? this.#receive(maxBytes));
     const encoding = this.#request.raw.headers['content-encoding']?.toLowerCase() ?? 'identity';
     if (encoding === 'gzip' || encoding === 'x-gzip')
-      await this.#whileConnected(input.decompress(GZIP));
+      await this.#whileConnected(input.decompress(gzipUpTo(maxBytes, () => tooLarge(maxBytes))));
     else if (encoding !== 'identity' && encoding !== compression?.name)
       throw new UnsupportedEncodingError(encoding);
     if (compression !== undefined) await this.#whileConnected(input.decompress(compression));
@@ -122,19 +121,19 @@ export class RequestBody {
     return body;
   }
 
-  #receive(): Promise<Input> {
+  #receive(maxBytes: number): Promise<Input> {
     const { raw, login } = this.#request;
     const declared = Number(raw.headers['content-length'] ?? Number.NaN);
-    if (declared > MAX_BODY_BYTES) return Promise.reject(tooLarge());
+    if (declared > maxBytes) return Promise.reject(tooLarge(maxBytes));
     this.#account = this.#intake.openAccount(login?.user ?? '');
-    const input = new Input(this.#account, this.#intake.scratch, declared || MAX_BODY_BYTES);
+    const input = new Input(this.#account, this.#intake.scratch, declared || maxBytes);
     this.#input = input;
     return new Promise((resolve, reject) => {
       if (declared === 0) resolve(input);
       let waiting: Promise<void> | undefined;
       const finish = (): void => resolve(waiting?.then(() => input) ?? input);
       raw.on('data', (chunk: Buffer) => {
-        if (input.length + chunk.length > MAX_BODY_BYTES) return reject(tooLarge());
+        if (input.length + chunk.length > maxBytes) return reject(tooLarge(maxBytes));
         waiting = input.append(chunk);
         if (waiting !== undefined) {
           raw.pause();
@@ -172,7 +171,7 @@ function discardRest(request: IncomingMessage): void {
   request.resume();
 }
 
-function tooLarge(): TaosError {
-  const detail = `the body is limited to ${MAX_BODY_BYTES} bytes, before and after decompression`;
+function tooLarge(maxBytes: number): TaosError {
+  const detail = `the body is limited to ${maxBytes} bytes, before and after decompression`;
   return new TaosError(ErrorCode.HTTP_REQUSET_TOO_BIG, undefined, { detail });
 }

@@ -3,13 +3,12 @@ import { retryAfterSplit } from '@tdnode/client';
 import {
   COLUMNS_MAX,
   ErrorCode,
-  TAG_BYTES_MAX,
   SqlType,
   TAGS_MAX,
   TaosError,
   invalidOperation,
+  isOverflowTag,
   rowBytes,
-  widthInRow,
   withWarnings,
   type Column,
   type Schema,
@@ -58,6 +57,7 @@ import { requireTable, awaitDelivery } from './tables.ts';
 import { tagConverter, type TagConverter } from './tag-literal.ts';
 import { lengthened, widened } from './widen-column.ts';
 import { rowLimitOf } from './row-limit.ts';
+import { checkTagBytes, tagLimitOf, type TagLimit } from './tag-limit.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { directoryService } from '../directory/directory-service.ts';
 
@@ -110,7 +110,7 @@ async function alter(
     );
   if (action.kind === 'addTag') checkTimestampTags(context, action.columns, session);
   const entry = db.schemaByUid.get(table.schemaUid)!;
-  const change = changeSchema(context, action, entry);
+  const change = changeSchema(context, action, entry, session);
   const limit = rowLimitOf(context, session, entry.schema.columns);
   if (rowBytes(change.columns) > limit.bytes)
     throw invalidOperation(
@@ -226,7 +226,9 @@ function changeSchema(
   context: Context,
   action: Exclude<AlterTableAction, SetTag | SetOptions | HintColumn>,
   entry: SchemaState,
+  session: Session,
 ): SchemaChange {
+  const tagLimit = tagLimitOf(context, session, entry.schema.tags);
   switch (action.kind) {
     case 'addColumn':
       return addColumn(action.columns, entry);
@@ -235,11 +237,11 @@ function changeSchema(
     case 'modifyColumn':
       return modifyColumn(context, action.columns, entry);
     case 'addTag':
-      return addTag(action.columns, entry);
+      return addTag(action.columns, entry, tagLimit);
     case 'dropTag':
       return dropTag(action.name, entry);
     case 'modifyTag':
-      return modifyTag(action.columns, entry);
+      return modifyTag(action.columns, entry, tagLimit);
     case 'renameColumn':
       return renameColumn(action, entry);
     case 'renameTag':
@@ -316,7 +318,11 @@ function modifyColumn(
   return { ...unchanged(entry), columns: after, resultColumns: [column] };
 }
 
-function modifyTag(definitions: readonly ColumnDefinition[], entry: SchemaState): SchemaChange {
+function modifyTag(
+  definitions: readonly ColumnDefinition[],
+  entry: SchemaState,
+  limit: TagLimit,
+): SchemaChange {
   if (definitions.length !== 1) throw invalidOperation('only support one tag');
   const { tags } = entry.schema;
   const index = tags.findIndex((tag) => tag.name === definitions[0]!.name);
@@ -324,29 +330,26 @@ function modifyTag(definitions: readonly ColumnDefinition[], entry: SchemaState)
   const tag = lengthened(tags[index]!, definitions[0]!);
   refuseTagHints(definitions[0]!);
   const after = tags.with(index, tag);
-  if (rowBytes(after) > TAG_BYTES_MAX)
-    throw invalidOperation(
-      'tag length too long',
-      `${tag.name}: all tags may have ${TAG_BYTES_MAX} bytes`,
-    );
+  checkTagBytes(after, tag, limit);
   return { ...unchanged(entry), tags: after, resultColumns: [tag] };
 }
 
-function addTag(definitions: readonly ColumnDefinition[], entry: SchemaState): SchemaChange {
+function addTag(
+  definitions: readonly ColumnDefinition[],
+  entry: SchemaState,
+  limit: TagLimit,
+): SchemaChange {
   if (definitions.length !== 1) throw invalidOperation('only support add one tag');
   const { schema } = entry;
   const tag = defineTag(definitions[0]!, entry.nextTagId);
-  checkJsonTag([...schema.tags, tag]);
-  if (schema.tags.length >= TAGS_MAX) throw invalidOperation('too many tags');
-  if (rowBytes(schema.tags) + widthInRow(tag.type, tag.bytes) > TAG_BYTES_MAX)
-    throw invalidOperation(
-      'tag length too long',
-      `${tag.name}: all tags may have ${TAG_BYTES_MAX} bytes`,
-    );
+  const tags = [...schema.tags, tag];
+  checkJsonTag(tags);
+  if (limit.counted(tags).length > TAGS_MAX) throw invalidOperation('too many tags');
+  checkTagBytes(tags, tag, limit);
   if (isNamed(schema, tag.name)) throw invalidOperation('duplicated column names', tag.name);
   return {
     ...unchanged(entry),
-    tags: [...schema.tags, tag],
+    tags,
     nextTagId: entry.nextTagId + 1,
     resultColumns: [tag],
   };
@@ -394,6 +397,9 @@ function renameTag({ name, newName, quoted }: RenameTag, entry: SchemaState): Sc
   const index = schema.tags.findIndex((tag) => tag.name === name);
   if (index < 0)
     throw new TaosError(ErrorCode.MND_TAG_NOT_EXIST, undefined, { detail: `${name} is not a tag` });
+  // Under another name it would count, and exceed the limits of tags.
+  if (isOverflowTag(schema.tags[index]!))
+    throw invalidOperation('invalid tag name', `${name} holds labels, and cannot be renamed`);
   const tags = schema.tags.with(index, { ...schema.tags[index]!, name: newName });
   return {
     ...unchanged(entry),

@@ -2,7 +2,8 @@
 import {
   COLUMNS_MAX,
   COLUMN_NAME_MAX,
-  TAG_BYTES_MAX,
+  NARROW_TAG_BYTES_MAX,
+  OVERFLOW_TAG,
   TAGS_MAX,
   isPseudoColumn,
   rowBytes,
@@ -21,6 +22,7 @@ import {
 import { isIdentifier, type ColumnDefinition } from '@tdnode/sql';
 import { checkHints } from './column-hints.ts';
 import type { RowLimit } from './row-limit.ts';
+import type { TagLimit } from './tag-limit.ts';
 
 /** One string, with its length prefix, must leave this much of a row or of the tags. */
 const TIME_BYTES = 8;
@@ -145,28 +147,33 @@ export function defineColumns(definitions: readonly ColumnDefinition[], limit: R
 export function defineTags(
   definitions: readonly ColumnDefinition[],
   columns: readonly Column[],
+  limit: TagLimit,
 ): Column[] {
-  if (definitions.length > TAGS_MAX || definitions.length + columns.length > COLUMNS_MAX) {
-    throw invalidOperation('invalid number of tag columns');
-  }
+  const tooMany = (): TaosError => invalidOperation('invalid number of tag columns');
+  const mayOverflow = definitions.some(({ name }) => name === OVERFLOW_TAG.name);
+  if (definitions.length > TAGS_MAX + Number(mayOverflow)) throw tooMany();
+  if (definitions.length + columns.length > COLUMNS_MAX) throw tooMany();
   const tags: Column[] = [];
   const names = new Set(columns.map((column) => column.name));
-  let tooWide: Column | undefined;
   for (const definition of definitions) {
     const tag = defineTag(definition, tags.length + 1);
     if (names.has(tag.name)) throw invalidOperation('duplicated column names', tag.name);
-    if (isStringType(tag.type) && widthInRow(tag.type, tag.bytes) > TAG_BYTES_MAX - TIME_BYTES)
-      tooWide ??= tag;
     names.add(tag.name);
     tags.push(tag);
   }
   checkJsonTag(tags);
+  const counted = limit.counted(tags);
+  if (counted.length > TAGS_MAX) throw tooMany();
+  const tooWide = counted.find(
+    ({ type, bytes }) =>
+      isStringType(type) && widthInRow(type, bytes) > NARROW_TAG_BYTES_MAX - TIME_BYTES,
+  );
   if (tooWide !== undefined) {
     throw new TaosError(ErrorCode.MND_INVALID_CREATE_TABLE_MSG, undefined, {
       detail: `tag ${tooWide.name} is too long`,
     });
   }
-  if (rowBytes(tags) > TAG_BYTES_MAX) throw invalidOperation('tag length too long');
+  if (rowBytes(counted) > limit.bytes) throw invalidOperation('tag length too long');
   return tags;
 }
 

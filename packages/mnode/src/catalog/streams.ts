@@ -32,6 +32,7 @@ import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';
 import { checkTableName, createSupertable, createTable, tableMeta } from './tables.ts';
 import { WIDEST_ROW } from './row-limit.ts';
+import { WIDEST_TAGS } from './tag-limit.ts';
 
 /**
  * Creates a continuous query. The coordinator has filled in the columns and tags. An existing table
@@ -114,7 +115,7 @@ function resultTable(db: DbState, statement: CreateStream): number | undefined {
   if (statement.origin !== undefined) return meta.uid;
   const { schema } = meta;
   const columns = defineColumns(statement.columns!, WIDEST_ROW);
-  const tags = statement.tags === undefined ? [] : defineTags(statement.tags, columns);
+  const tags = statement.tags === undefined ? [] : defineTags(statement.tags, columns, WIDEST_TAGS);
   const hasColumns =
     schema.columns.length === columns.length &&
     columns.every((column, i) => isAlike(column, schema.columns[i]!));

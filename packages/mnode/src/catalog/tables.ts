@@ -34,6 +34,7 @@ import { vgroupsFullError } from './place.ts';
 import { checkSupertableKeep, supertableKeep } from './supertable-keep.ts';
 import { checkTableOptions, checkTimestampTags, optionRecords } from './table-options.ts';
 import { rowLimitOf } from './row-limit.ts';
+import { tagLimitOf } from './tag-limit.ts';
 
 /** A supertable belongs to no single vgroup. */
 const SUPERTABLE_VGID = 0 as VgId;
@@ -71,7 +72,7 @@ export async function createSupertable(
   checkTableName(name);
   const columns = defineColumns(statement.columns, rowLimitOf(context, session));
   checkTimestampTags(context, statement.tags, session);
-  const tags = defineTags(statement.tags, columns);
+  const tags = defineTags(statement.tags, columns, tagLimitOf(context, session));
   checkTableOptions(context, statement, { name, isSupertable: true, columns });
   const db = dbForNewTable(context, statement, session);
   if (db === undefined) return done;

@@ -1,9 +1,12 @@
 /** A dropped column or tag keeps its values and its id, so undoing the drop only changes the schema. */
 import {
   COLUMNS_MAX,
+  NARROW_TAG_BYTES_MAX,
+  OVERFLOW_TAG,
   ROW_BYTES_MAX,
   TAGS_MAX,
   TAG_BYTES_MAX,
+  countedTags,
   invalidOperation,
   rowBytes,
   type Column,
@@ -56,6 +59,7 @@ export function withColumnBack(
   schema: Schema,
   column: Column,
   isTag: boolean,
+  tagBytesMax = TAG_BYTES_MAX,
 ): Pick<Schema, 'columns' | 'tags'> {
   if ([...schema.columns, ...schema.tags].some(({ name }) => name === column.name))
     throw invalidOperation(
@@ -67,9 +71,13 @@ export function withColumnBack(
     [...list, column].sort((a, b) => a.colId - b.colId);
   const columns = isTag ? schema.columns : joined(schema.columns);
   const tags = isTag ? joined(schema.tags) : schema.tags;
+  // Under another name it would count, and be wider than a tag may be.
+  if (isTag && rowBytes(countedTags([column])) > NARROW_TAG_BYTES_MAX)
+    throw invalidOperation('undo failed', `${OVERFLOW_TAG.name} cannot return as ${column.name}`);
   checkJsonTag(tags);
-  const isTooMany = columns.length + tags.length > COLUMNS_MAX || tags.length > TAGS_MAX;
-  if (isTooMany || rowBytes(columns) > ROW_BYTES_MAX || rowBytes(tags) > TAG_BYTES_MAX)
+  const counted = countedTags(tags);
+  const isTooMany = columns.length + tags.length > COLUMNS_MAX || counted.length > TAGS_MAX;
+  if (isTooMany || rowBytes(columns) > ROW_BYTES_MAX || rowBytes(counted) > tagBytesMax)
     throw invalidOperation(
       'undo failed',
       `with ${column.name}, the table would have too many columns or too long rows; drop another first`,

@@ -11,6 +11,7 @@ import type { Undo } from '@tdnode/sql';
 import { replaceSchema } from '../catalog/alter-table.ts';
 import { isColumnName } from '../catalog/column.ts';
 import { done } from '../catalog/databases.ts';
+import { tagLimitOf } from '../catalog/tag-limit.ts';
 import { stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { keepColumnsChange } from '../sdb/kept-columns.ts';
@@ -22,10 +23,10 @@ import { findOwnUndoable, removalRecords, toAllVgroups } from './undoables.ts';
 export async function undoColumnDrop(
   context: Context,
   { id, into, newName }: Undo,
-  { user }: Session,
+  session: Session,
 ): Promise<AdminResult> {
   if (id === 'last') throw failed('the mnode needs the id of the change');
-  const { db, undoable } = findOwnUndoable(context, id, user);
+  const { db, undoable } = findOwnUndoable(context, id, session.user);
   const { effect, schemaUid, table } = undoable;
   if (effect.kind !== 'column' || into !== undefined)
     throw failed(
@@ -36,7 +37,9 @@ export async function undoColumnDrop(
   const name = newName ?? effect.column.name;
   if (newName !== undefined && !isColumnName({ name, quoted: true }))
     throw invalidOperation('invalid column name', name);
-  const lists = withColumnBack(entry.schema, { ...effect.column, name }, effect.isTag);
+  // A tag returns in any dialect.
+  const { bytes } = tagLimitOf(context, { ...session, dialect: 3 });
+  const lists = withColumnBack(entry.schema, { ...effect.column, name }, effect.isTag, bytes);
   const { nextColId, nextTagId } = entry;
   const after = [
     ...removalRecords(context, db, [undoable]),

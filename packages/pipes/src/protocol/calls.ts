@@ -24,7 +24,6 @@ import {
 import {
   COLUMNS_MAX,
   SqlType,
-  TAGS_MAX,
   f64Vector,
   type Batch,
   type ByteReader,
@@ -39,7 +38,8 @@ import {
   service,
   sqlTypeShape,
   tableCursor,
-  tagValue,
+  tagList,
+  tagValues,
   type Call,
   type Service,
 } from '@tdnode/contracts';
@@ -108,7 +108,7 @@ const layout = struct({
   ...table,
   isSupertable: bool,
   columns: list(column, COLUMNS_MAX),
-  tags: list(column, TAGS_MAX),
+  tags: tagList(column),
 });
 export type Layout = TypeOf<typeof layout>;
 
@@ -225,7 +225,7 @@ const status = struct({
 export type TargetStatus = TypeOf<typeof status>;
 
 /** Child tables, with a value for each of a layout's tags. */
-const taggedTables = list(struct({ ...table, tags: list(tagValue, TAGS_MAX) }), GROUP_TABLES);
+const taggedTables = list(struct({ ...table, tags: tagValues }), GROUP_TABLES);
 
 /** A group's tables, and its schema. */
 const GROUP_ENTRIES = GROUP_TABLES + 1;
@@ -236,7 +236,7 @@ const definition = struct({
   /** `fill` sets only the tags that are NULL. `check` changes nothing, and reports what it would change. */
   mode: oneOf('overwrite', 'fill', 'check'),
   /** The ids of the tags that have just been set, which `fill` overwrites too. */
-  newerTags: added(list(count, TAGS_MAX)),
+  newerTags: added(tagList(count)),
   /** Whether no copy may be made, because the sender is not going to send its rows. */
   onlyExisting: added(bool),
   /** Whether a table may be one whose drop was copied, under the uid that a restore has given it. */

@@ -1,4 +1,4 @@
-/** Errors in InfluxDB 1's format, with the headers and messages that its clients check. */
+/** Errors in InfluxDB's formats, with the headers and messages that its clients check. */
 import { cutText } from '@tdnode/common';
 import { MissingLoginError } from '@tdnode/http';
 import type { Refusal } from '@tdnode/coordinator';
@@ -7,6 +7,17 @@ import { sendJson } from '../json-reply.ts';
 
 /** Characters of an error in `X-Influxdb-Error`. */
 const MAX_HEADER_LENGTH = 512;
+
+/** InfluxDB 2's names for statuses. */
+const CODES: ReadonlyMap<number, string> = new Map([
+  [400, 'invalid'],
+  [401, 'unauthorized'],
+  [403, 'forbidden'],
+  [404, 'not found'],
+  [413, 'request too large'],
+  [415, 'unsupported media type'],
+  [503, 'unavailable'],
+]);
 
 /** Sends an error's message, and the lines that were refused, if any. */
 export function sendInfluxError(
@@ -18,7 +29,11 @@ export function sendInfluxError(
     .replaceAll('…', '...')
     .replaceAll(/[^\x20-\x7e]/gu, '?');
   reply.header('X-Influxdb-Error', ascii);
-  sendJson(reply, `${JSON.stringify({ error, line: refused?.[0]?.line, refused })}\n`);
+  // The clients of InfluxDB 2 log only `code` and `message`.
+  const isVersion2 = reply.request.path.startsWith('/api/v2/');
+  const version2 = isVersion2 ? { code: CODES.get(reply.statusCode), message: error } : {};
+  const body = { ...version2, error, line: refused?.[0]?.line, refused };
+  sendJson(reply, `${JSON.stringify(body)}\n`);
 }
 
 /** Reports a request that has failed as a whole. */

@@ -107,7 +107,7 @@ export class LineParser {
   #rewrite: KeyRewrite | undefined;
   #keepsSentTypes = false;
 
-  /** Parses the whole body into `batch`. `nowMs` is the time of lines without a timestamp. */
+  /** Parses its part of the body into `batch`. `nowMs` is the time of lines without a timestamp. */
   parse(
     body: Uint8Array,
     unit: TimeUnit,
@@ -126,9 +126,10 @@ export class LineParser {
     this.#nowNanoseconds = Math.floor((nowMs % 1000) * 1e6);
     this.#series = -1;
     this.#keyLength = 0;
-    let line = 0;
+    const { part } = batch;
+    let { line } = part.start;
     let rereadBytes = 0;
-    for (let at = 0; at < bytes.length;) {
+    for (let at = part.start.offset; at < bytes.length && !part.endsAt(at, line);) {
       line++;
       while (at < bytes.length && isBlank(bytes[at]!)) at++;
       const byte = bytes[at];

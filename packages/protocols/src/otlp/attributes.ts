@@ -2,14 +2,16 @@
  * The attributes of resources, scopes and data points as tags. Different sets of attributes give
  * different tags. Pure.
  */
-import { TAGS_MAX } from '@tdnode/common';
+import { LABELS_MAX } from '../add-point.ts';
 import { BadRequestError } from '../failure.ts';
-import { listOf, membersOf, type Members } from './json-values.ts';
+import { lengthOf, listOf, membersOf, type Members } from './json-values.ts';
 
 /** Tags by name. */
 export type Tags = ReadonlyMap<string, string>;
 
 const MAX_DEPTH = 32;
+/** Far more than can be stored. It bounds the memory for finding that out. */
+const MAX_ATTRIBUTES = 65_536;
 
 /** A name as Prometheus allows it: ASCII characters other than letters, digits, `_` and `:` become `_`. */
 export function plainName(name: string): string {
@@ -21,6 +23,11 @@ export function plainName(name: string): string {
  * their keys, as OpenTelemetry specifies.
  */
 export function tagsOf(of: unknown, prefix = ''): Map<string, string> {
+  const count = lengthOf(of, 'attributes');
+  if (count > MAX_ATTRIBUTES)
+    throw new BadRequestError(
+      `a list has ${count} attributes, and a series may have ${LABELS_MAX}`,
+    );
   const byKey = new Map<string, string>();
   for (const { key, value } of listOf(of, 'attributes')) {
     const text = textOf(membersOf(value));
@@ -52,7 +59,7 @@ export function scopeTags(scope: Members): Tags {
  */
 export function withTags(outer: Tags, inner: Tags): Tags {
   // Too many to store; they are not copied for every point.
-  if (inner.size === 0 || outer.size > TAGS_MAX) return outer;
+  if (inner.size === 0 || outer.size > LABELS_MAX) return outer;
   const tags = new Map([...outer, ...inner]);
   for (const [name, value] of inner) {
     const hidden = outer.get(name);
@@ -80,11 +87,10 @@ function jsonOf(value: Members, depth: number): string {
     throw new BadRequestError(`an attribute is nested more than ${MAX_DEPTH} deep`);
   const { arrayValue, kvlistValue, stringValue, bytesValue } = value;
   if (arrayValue !== undefined)
-    return `[${listOf(arrayValue, 'values')
-      .map((item) => jsonOf(item, depth + 1))
-      .join()}]`;
+    return `[${Array.from(listOf(arrayValue, 'values'), (item) => jsonOf(item, depth + 1)).join()}]`;
   if (kvlistValue !== undefined) {
-    const members = listOf(kvlistValue, 'values').map(
+    const members = Array.from(
+      listOf(kvlistValue, 'values'),
       (one) => `${JSON.stringify(one['key'] ?? '')}:${jsonOf(membersOf(one['value']), depth + 1)}`,
     );
     return `{${members.sort().join()}}`;

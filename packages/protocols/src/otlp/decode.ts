@@ -1,7 +1,8 @@
 /**
  * Decodes OTLP's `ExportMetricsServiceRequest` from protobuf into the shape of its JSON form, so
  * that one reader serves both. The tables below list the fields of opentelemetry/proto/metrics/v1
- * that are stored or counted; all others are skipped. Pure.
+ * that are stored or counted; all others are skipped. A message's objects take ten times its bytes, so
+ * lists of messages are decoded only while they are iterated. Pure.
  */
 import { isUtf8 } from 'node:buffer';
 import { PbfReader } from 'pbf';
@@ -91,16 +92,81 @@ const LENGTH_DELIMITED = 2;
 /** Maximum nesting of messages; attribute values are recursive. */
 const MAX_DEPTH = 100;
 
-/** Decodes a request body. Throws BadRequestError. */
+/** Decodes a request body, which must stay valid. It throws BadRequestError, and so do its lists. */
 export function decodeRequest(bytes: Uint8Array): unknown {
   try {
     return readMessage(new PbfReader(bytes), request, bytes.length, 0);
   } catch (error) {
-    if (error instanceof BadRequestError) throw error;
-    throw new BadRequestError('the body is not a valid ExportMetricsServiceRequest', {
-      cause: error,
-    });
+    throw asBadRequest(error);
   }
+}
+
+/** The messages of a repeated field. It takes the same memory however many there are. */
+export class RepeatedMessages implements Iterable<Record<string, unknown>> {
+  length = 0;
+  /** Shared by all lists of a request. */
+  readonly #reader: PbfReader;
+  readonly #number: number;
+  readonly #message: Message;
+  readonly #depth: number;
+  /** From the length of the first message to the end of the last. Other fields may lie between. */
+  readonly #start: number;
+  #end = 0;
+
+  /** The reader is at the first message of the field with this number. */
+  constructor(reader: PbfReader, number: number, message: Message, depth: number) {
+    this.#reader = reader;
+    this.#number = number;
+    this.#message = message;
+    this.#depth = depth;
+    this.#start = reader.pos;
+  }
+
+  /** Counts the message that the reader is at, and moves past it. */
+  skipNext(): void {
+    this.length++;
+    this.#end = endOfMessage(this.#reader);
+    this.#reader.pos = this.#end;
+  }
+
+  *[Symbol.iterator](): Iterator<Record<string, unknown>> {
+    const reader = this.#reader;
+    try {
+      reader.pos = this.#start;
+      do {
+        const end = endOfMessage(reader);
+        yield readMessage(reader, this.#message, end, this.#depth);
+        // The caller has used the reader for the message's own lists.
+        reader.pos = end;
+      } while (this.#seekNext());
+    } catch (error) {
+      throw asBadRequest(error);
+    }
+  }
+
+  #seekNext(): boolean {
+    const reader = this.#reader;
+    for (
+      let number = reader.nextField(this.#end);
+      number !== 0;
+      number = reader.nextField(this.#end)
+    ) {
+      if (number === this.#number) return true;
+      reader.skip(reader.type);
+    }
+    return false;
+  }
+}
+
+function endOfMessage(reader: PbfReader): number {
+  const end = reader.readVarint() + reader.pos;
+  if (end > reader.buf.length) throw new BadRequestError('a message is truncated');
+  return end;
+}
+
+function asBadRequest(cause: unknown): BadRequestError {
+  if (cause instanceof BadRequestError) return cause;
+  return new BadRequestError('the body is not a valid ExportMetricsServiceRequest', { cause });
 }
 
 function readMessage(
@@ -111,7 +177,6 @@ function readMessage(
 ): Record<string, unknown> {
   if (depth > MAX_DEPTH)
     throw new BadRequestError(`messages are nested more than ${MAX_DEPTH} deep`);
-  if (end > reader.buf.length) throw new BadRequestError('a message is truncated');
   const value: Record<string, unknown> = {};
   for (let number = reader.nextField(end); number !== 0; number = reader.nextField(end)) {
     const field = message[number];
@@ -120,19 +185,17 @@ function readMessage(
       continue;
     }
     const [name, type] = field;
-    if (typeof type === 'string') readScalar(reader, name, type, value);
-    else {
-      const inner = readMessage(
-        reader,
-        Array.isArray(type) ? type[0] : type,
-        reader.readVarint() + reader.pos,
-        depth + 1,
-      );
-      if (!Array.isArray(type)) value[name] = inner;
-      else if (value[name] === undefined) value[name] = [inner];
-      else (value[name] as unknown[]).push(inner);
+    if (typeof type === 'string') {
+      readScalar(reader, name, type, value);
+    } else if (Array.isArray(type)) {
+      const list = (value[name] ??= new RepeatedMessages(reader, number, type[0], depth + 1));
+      (list as RepeatedMessages).skipNext();
+    } else {
+      value[name] = readMessage(reader, type as Message, endOfMessage(reader), depth + 1);
     }
   }
+  // Otherwise messages could overlap, and the same bytes would be decoded again and again.
+  if (reader.pos > end) throw new BadRequestError('a message is truncated');
   return value;
 }
 

@@ -4,12 +4,11 @@ import { PbfWriter } from 'pbf';
 import { expect, test } from 'vitest';
 import { BadRequestError } from '../failure.ts';
 import { decodeRequest } from './decode.ts';
-import { readRequest } from './points.ts';
+import { chunksOf } from './points.ts';
 
 function pointsOfRequest(message) {
-  const points = [];
-  readRequest(message, 0, (point) => points.push(point));
-  return points;
+  const unstored = { exemplars: 0, exponentialHistograms: 0 };
+  return [...chunksOf(message, 0, unstored)].flatMap(({ points }) => points);
 }
 
 const time = '1700000000123456000';
@@ -76,6 +75,7 @@ test('gauges and sums become values, and histograms and summaries follow Prometh
     tags: [...tags, shop].toSorted(([a], [b]) => (a < b ? -1 : 1)),
     fields: [['value', value]],
     time: at,
+    hasLabels: true,
   });
   expect(pointsOfRequest(request)).toEqual([
     point('http_requests', 3, ['ok', 'true']),
@@ -110,9 +110,38 @@ function within(number: number, message: Uint8Array): Uint8Array {
 
 test('protobuf is read as its JSON form', () => {
   const points = [
-    { measurement: 'temp', tags: [], fields: [['value', 21.5]], time: 17n * 10n ** 17n },
+    {
+      measurement: 'temp',
+      tags: [],
+      fields: [['value', 21.5]],
+      time: 17n * 10n ** 17n,
+      hasLabels: true,
+    },
   ];
   expect(pointsOfRequest(decodeRequest(packed()))).toEqual(points);
+});
+
+test('other fields may lie between the messages of a list', () => {
+  const attribute = (key: string): Uint8Array =>
+    within(7, Buffer.concat([within(1, Buffer.from(key)), within(2, within(1, Buffer.from('x')))]));
+  const numbers = new PbfWriter();
+  numbers.writeFixed64Field(3, 1000);
+  numbers.writeDoubleField(4, 1);
+  const point = within(1, Buffer.concat([attribute('a'), numbers.finish(), attribute('b')]));
+  const metric = Buffer.concat([
+    within(5, Buffer.concat([point, point])),
+    within(1, Buffer.from('m')),
+  ]);
+  const wanted = {
+    measurement: 'm',
+    tags: [
+      ['a', 'x'],
+      ['b', 'x'],
+    ],
+    time: 1000n,
+  };
+  const body = within(1, within(2, within(2, metric)));
+  expect(pointsOfRequest(decodeRequest(body))).toMatchObject([wanted, wanted]);
 });
 
 test('arbitrary bytes and arbitrary JSON yield points or refusals', () => {

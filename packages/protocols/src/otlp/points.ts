@@ -3,19 +3,19 @@
  * remote read: a histogram is `name_bucket` with the tag `le`, `name_sum` and `name_count`, and the
  * quantiles of a summary have the tag `quantile`. Pure.
  */
-import { TAGS_MAX } from '@tdnode/common';
-import type { Point } from '../add-point.ts';
+import { LABELS_MAX, type Point } from '../add-point.ts';
 import { numberIn } from '../body-text.ts';
 import { keyBudgetOf } from '../key-budget.ts';
 import { IS_NAN, VALUE } from '../prometheus/samples.ts';
 import { plainName, scopeTags, tagsOf, withTags, type Tags } from './attributes.ts';
-import { arrayOf, listOf, membersOf, type Members } from './json-values.ts';
+import { arrayOf, lengthOf, listOf, membersOf, type Members } from './json-values.ts';
 
-/**
- * Receives a point, or the reason why it is invalid, with the 1-based position of its data point in
- * the request.
- */
-export type PointSink = (point: Point | string, position: number) => void;
+/** Consecutive points of a request. A string is the reason why one is invalid. */
+export interface PointChunk {
+  readonly points: (Point | string)[];
+  /** For each, the 1-based position of its data point in the request. */
+  readonly positions: number[];
+}
 
 /** Counts of the parts of a request that cannot be stored. */
 export interface Unstored {
@@ -36,29 +36,56 @@ const NO_RECORDED_VALUE = 1;
 /** What a tag costs besides its text, as bytes of a key. */
 const TAG_BYTES = 32;
 
-/** Sends the points of a request in OTLP's JSON form to `sink`. Throws BadRequestError. */
-export function readRequest(request: unknown, bodyBytes: number, sink: PointSink): Unstored {
+/** A chunk ends at this many points, or bytes of keys. It then takes some 10 MB, and 50 ms to store. */
+const CHUNK_POINTS = 10_000;
+const CHUNK_KEY_BYTES = 4 * 1024 * 1024;
+
+/**
+ * Yields the points of a request in OTLP's JSON form, in at least one chunk, and counts the rest in
+ * `unstored`. Throws BadRequestError.
+ */
+export function* chunksOf(
+  request: unknown,
+  bodyBytes: number,
+  unstored: Unstored,
+): Generator<PointChunk> {
   const countKey = keyBudgetOf(bodyBytes);
-  const unstored = { exemplars: 0, exponentialHistograms: 0 };
+  let chunk: PointChunk = { points: [], positions: [] };
+  let chunkBytes = 0;
   let position = 0;
+  for (const points of dataPointsOf(request, unstored)) {
+    position++;
+    for (const point of points) {
+      if (chunk.points.length === CHUNK_POINTS || chunkBytes >= CHUNK_KEY_BYTES) {
+        yield chunk;
+        chunk = { points: [], positions: [] };
+        chunkBytes = 0;
+      }
+      const keyBytes = typeof point === 'string' ? 0 : keyBytesOf(point);
+      countKey(keyBytes);
+      chunkBytes += keyBytes;
+      chunk.points.push(point);
+      chunk.positions.push(position);
+    }
+  }
+  yield chunk;
+}
+
+/** Yields the points of each data point. An invalid metric counts as one. */
+function* dataPointsOf(request: unknown, unstored: Unstored): Generator<Iterable<Point | string>> {
   for (const { metric, shared } of metricsOf(request)) {
     const name = typeof metric['name'] === 'string' ? plainName(metric['name']) : '';
     const kind = kinds.find((one) => metric[one] !== undefined);
     if (name === '' || kind === undefined) {
-      sink(name === '' ? 'a metric without a name' : `${name}: unknown metric type`, ++position);
+      yield [name === '' ? 'a metric without a name' : `${name}: unknown metric type`];
       continue;
     }
     for (const dataPoint of listOf(metric[kind], 'dataPoints')) {
-      position++;
-      unstored.exemplars += arrayOf(dataPoint['exemplars']).length;
+      unstored.exemplars += lengthOf(dataPoint, 'exemplars');
       if (kind === 'exponentialHistogram') unstored.exponentialHistograms++;
-      for (const point of pointsOf(name, kind, dataPoint, shared)) {
-        if (typeof point !== 'string') countKey(keyBytesOf(point));
-        sink(point, position);
-      }
+      yield pointsOf(name, kind, dataPoint, shared);
     }
   }
-  return unstored;
 }
 
 function keyBytesOf({ measurement, tags }: Point): number {
@@ -88,11 +115,13 @@ function* pointsOf(
 ): Generator<Point | string> {
   const given = numberIn(dataPoint['timeUnixNano']);
   const time = typeof given === 'bigint' ? given : Number.isInteger(given) ? BigInt(given!) : 0n;
+  if (time <= 0n) {
+    yield `${name}: a point without timeUnixNano`;
+    return;
+  }
   const tags = withTags(shared, tagsOf(dataPoint));
-  if (time <= 0n || tags.size > TAGS_MAX) {
-    yield time <= 0n
-      ? `${name}: a point without timeUnixNano`
-      : `${name}: a series has at most ${TAGS_MAX} tags`;
+  if (tags.size > LABELS_MAX) {
+    yield `${name}: a series has at most ${LABELS_MAX} tags`;
     return;
   }
   const isStale = (Number(numberIn(dataPoint['flags'])) & NO_RECORDED_VALUE) !== 0;
@@ -111,7 +140,8 @@ function* pointsOf(
         ]
       : [[VALUE, value]];
     const all = tag === undefined ? tags : withTags(tags, new Map([tag]));
-    yield { measurement, tags: [...all].sort(([a], [b]) => (a < b ? -1 : 1)), fields, time };
+    const labels = [...all].sort(([a], [b]) => (a < b ? -1 : 1));
+    yield { measurement, tags: labels, hasLabels: true, fields, time };
   }
 }
 

@@ -1,17 +1,19 @@
 /** Metrics by OpenTelemetry's protocol over HTTP, as protobuf and as JSON (docs/write/otlp.md). */
-import { cutText } from '@tdnode/common';
-import type { PointBatch, Refusal } from '@tdnode/coordinator';
+import { cutText, yieldToEventLoop } from '@tdnode/common';
+import type { Refusal } from '@tdnode/coordinator';
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest } from 'fastify';
 import { PbfWriter } from 'pbf';
-import { addPoint } from '../add-point.ts';
+import { readPoints } from '../add-point.ts';
 import { parseJson } from '../body-text.ts';
 import { databaseOf } from '../database-name.ts';
 import { protocolErrorHandler } from '../failure.ts';
 import { sendJson } from '../json-reply.ts';
+import { METRICS_BODY_BYTES } from '../prometheus/snappy.ts';
 import type { ProtocolServices } from '../services.ts';
 import { decodeRequest } from './decode.ts';
-import { listOf } from './json-values.ts';
-import { readRequest, type Unstored } from './points.ts';
+import { parsedJsonBytes } from './json-memory.ts';
+import { lengthOf } from './json-values.ts';
+import { chunksOf, type Unstored } from './points.ts';
 
 /** Exporters add `/v1/metrics` to the address that they are given. */
 const PATH = '/otlp/';
@@ -19,6 +21,15 @@ const SUFFIX = /\/v1\/metrics$/u;
 /** The default database. */
 const DATABASE = 'otlp';
 const PROTOBUF_TYPE = 'application/x-protobuf';
+/** JSON up to this size is never refused memory. A longer text is charged for its objects. */
+const FREE_JSON_BYTES = 8 * 1024 * 1024;
+
+/** The data points that are refused so far. */
+interface Rejected {
+  count: number;
+  lastPosition: number;
+  first?: Refusal;
+}
 
 /** `ExportMetricsPartialSuccess`. With no rejected points, its message is a warning. */
 interface PartialSuccess {
@@ -41,29 +52,43 @@ async function write(
   request: FastifyRequest,
   { data, noteUnstored }: ProtocolServices,
 ): Promise<PartialSuccess | undefined> {
+  const { user } = request;
   const path = request.path.replace(SUFFIX, '');
   const db = databaseOf({ path, searchParams: request.searchParams }, PATH, DATABASE);
-  const body = await request.payload.read();
-  const message = isJson(request) ? parseJson(body) : decodeRequest(body);
-  if (listOf(message, 'resourceMetrics').length === 0) return undefined;
-  let unstored: Unstored = { exemplars: 0, exponentialHistograms: 0 };
-  const read = (batch: PointBatch): void => {
-    unstored = readRequest(message, body.length, (point, position) =>
-      addPoint(batch, point, position),
-    );
-  };
-  const { refusals } = await data.writePoints(db, read, { user: request.user });
-  noteUnstored('OTLP exemplars', unstored.exemplars);
-  noteUnstored('the buckets of OTLP exponential histograms', unstored.exponentialHistograms);
-  return partialSuccessOf(refusals, unstored);
+  const body = await request.payload.read(undefined, METRICS_BODY_BYTES);
+  const account =
+    isJson(request) && body.length > FREE_JSON_BYTES ? data.openAccount(user) : undefined;
+  try {
+    await account?.claim().wait(parsedJsonBytes(body));
+    const message = isJson(request) ? parseJson(body) : decodeRequest(body);
+    if (lengthOf(message, 'resourceMetrics') === 0) return undefined;
+    const unstored: Unstored = { exemplars: 0, exponentialHistograms: 0 };
+    const rejected: Rejected = { count: 0, lastPosition: 0 };
+    for (const { points, positions } of chunksOf(message, body.length, unstored)) {
+      const { refusals } = await data.writePoints(db, readPoints(points), { user });
+      for (const { line, reason } of refusals) reject(rejected, positions[line - 1]!, reason);
+      // A chunk of refused points has waited for nothing.
+      if (refusals.length === points.length) await yieldToEventLoop();
+    }
+    noteUnstored('OTLP exemplars', unstored.exemplars);
+    noteUnstored('the buckets of OTLP exponential histograms', unstored.exponentialHistograms);
+    return partialSuccessOf(rejected, unstored);
+  } finally {
+    account?.close();
+  }
+}
+
+/** A histogram's data point is several points, and counts once. */
+function reject(rejected: Rejected, position: number, reason: string): void {
+  if (position !== rejected.lastPosition) rejected.count++;
+  rejected.lastPosition = position;
+  rejected.first ??= { line: position, reason };
 }
 
 function partialSuccessOf(
-  refusals: readonly Refusal[],
+  { count: rejectedDataPoints, first }: Rejected,
   { exemplars, exponentialHistograms }: Unstored,
 ): PartialSuccess | undefined {
-  const rejectedDataPoints = new Set(refusals.map(({ line }) => line)).size;
-  const [first] = refusals;
   const messages = [
     ...(first === undefined
       ? []

@@ -1,5 +1,5 @@
 /** The label matchers of remote read, as tests and as filters. A label that a series lacks counts as empty. Pure. */
-import { SqlType, isTextType, type Column, type Schema } from '@tdnode/common';
+import { SqlType, countedTags, isTextType, type Column, type Schema } from '@tdnode/common';
 import type { Condition, Program, Step } from '@tdnode/contracts';
 import type { RequestPatterns } from '@tdnode/query';
 import { PLACEHOLDER_TAG, sentName } from '@tdnode/coordinator';
@@ -30,7 +30,7 @@ function anchored(pattern: string): string {
 /** The tags of a supertable by their label names. */
 export function labelsOf({ tags }: Schema): Map<string, Column> {
   return new Map(
-    tags
+    countedTags(tags)
       .filter(({ name }) => name !== PLACEHOLDER_TAG)
       .map((tag) => [sentName(tag.name, 'tag'), tag]),
   );
@@ -51,10 +51,12 @@ export function matcherCondition(matcher: LabelMatcher, tag: Column): Condition 
         test: { kind: 'text', bytes: encoder.encode(value), negated: operator === '!=' },
       };
   if (!matches('')) return term;
-  return {
-    kind: 'or',
-    parts: [term, { kind: 'test', operand, test: { kind: 'null', negated: false } }],
-  };
+  return { kind: 'or', parts: [term, nullTest(tag, false)] };
+}
+
+/** Tests whether a tag is NULL or, if `negated`, has a value. */
+export function nullTest({ colId }: Column, negated: boolean): Condition {
+  return { kind: 'test', operand: { source: 'tag', colId }, test: { kind: 'null', negated } };
 }
 
 function patternProgram({ operator, value }: Matcher, { colId, type }: Column): Program {

@@ -1,5 +1,6 @@
 /** Finds the series that a query of remote read asks for, and reads their samples. */
 import {
+  OVERFLOW_TAG,
   SqlType,
   stringText,
   ticksPerSecond,
@@ -17,13 +18,14 @@ import { RequestPatterns, type QueryMemory } from '@tdnode/query';
 import { printName } from '@tdnode/sql';
 import {
   firstColumnStrings,
+  overflowLabels,
   type DataService,
   type GeneratedSqlContext,
 } from '@tdnode/coordinator';
 import { BadRequestError } from '../failure.ts';
 import { compileMatcher, type LabelMatcher } from './matchers.ts';
+import { NAME, mayBeShortened, supertableName } from './metric-key.ts';
 import type { ReadQuery, SampleSeries } from './read-request.ts';
-import { NAME } from './samples.ts';
 import { selectMetrics, type Metric } from './select-metrics.ts';
 
 /** Maximum samples per response. */
@@ -90,7 +92,9 @@ export class SampleSource {
         to: storedTime(query.to, precision),
         text: `remote read ${selectorText(query)} from ${printName(this.#db)}`,
         visit: ({ supertableUid, tags, batch }) => {
-          const series = this.#seriesOf(metrics.get(supertableUid)!, tags, onLabels, found);
+          const metric = metrics.get(supertableUid)!;
+          const untested = mayBeShortened(metric.name) ? matchers : onLabels;
+          const series = this.#seriesOf(metric, tags, untested, found);
           if (series !== undefined) this.#append(series, batch, timeArithmetic(precision));
           return this.#memory.account.turn();
         },
@@ -108,8 +112,10 @@ export class SampleSource {
         ? await firstColumnStrings(
             await this.#data.query(`show ${printName(this.#db)}.stables`, this.#context),
           )
-        : [exact.value];
-    return names.filter((name) => matchers.every(({ matches }) => matches(name)));
+        : [supertableName(exact.value)];
+    return names.filter(
+      (name) => mayBeShortened(name) || matchers.every(({ matches }) => matches(name)),
+    );
   }
 
   #append(series: Series, batch: Batch, arithmetic: TimeArithmetic): void {
@@ -135,19 +141,16 @@ export class SampleSource {
     matchers: readonly LabelMatcher[],
     found: Map<string, Series>,
   ): Series | undefined {
-    const own = new Map([[NAME, metric.name]]);
-    let at = 0;
-    for (const [name, tag] of metric.labels) {
-      const text = labelText(tags[at++] ?? null, tag);
-      if (text !== '') own.set(name, text);
-    }
+    const own = labelsOfTable(metric, tags);
     if (!matchers.every(({ name, matches }) => matches(own.get(name) ?? ''))) return undefined;
-    const key = JSON.stringify([...own]);
+    // A label may be a tag in one table, and in the overflow of another.
+    const labels = [...own].sort(([a], [b]) => (a < b ? -1 : 1));
+    const key = JSON.stringify(labels);
     let series = found.get(key);
     if (series === undefined) {
       this.#take(SERIES_BYTES + key.length * 6);
       series = {
-        labels: [...own].sort(([a], [b]) => (a < b ? -1 : 1)),
+        labels,
         times: [],
         values: [],
         nans: new Set(),
@@ -177,7 +180,23 @@ function selectorText({ matchers }: ReadQuery): string {
   return `{${terms.join(', ')}}`;
 }
 
-function labelText(value: TagValue, { type }: Column): string {
+function labelsOfTable(metric: Metric, tags: readonly TagValue[]): Map<string, string> {
+  const labels = new Map([[NAME, metric.name]]);
+  const overflow = metric.hasOverflow
+    ? labelText(tags[metric.labels.size] ?? null, OVERFLOW_TAG)
+    : '';
+  if (overflow !== '')
+    for (const [name, text] of overflowLabels(overflow) ?? [[OVERFLOW_TAG.name, overflow]])
+      labels.set(name, text);
+  let at = 0;
+  for (const [name, tag] of metric.labels) {
+    const text = labelText(tags[at++] ?? null, tag);
+    if (text !== '') labels.set(name, text);
+  }
+  return labels;
+}
+
+function labelText(value: TagValue, { type }: Pick<Column, 'type'>): string {
   if (value === null) return '';
   if (value instanceof Uint8Array) return stringText(value, type);
   return String(type === SqlType.BOOL ? value === 1 : value);

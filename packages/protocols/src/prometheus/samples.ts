@@ -12,9 +12,8 @@ import type { PointBatch, SeriesKey } from '@tdnode/coordinator';
 import { PbfReader } from 'pbf';
 import { setField } from '../add-point.ts';
 import { BadRequestError } from '../failure.ts';
+import { NAME, metricKey } from './metric-key.ts';
 
-/** The label that names the metric. */
-export const NAME = '__name__';
 /** The column of all samples. */
 export const VALUE = 'value';
 /** The column that distinguishes a NaN from a staleness marker. */
@@ -175,7 +174,7 @@ export function readLabels(bytes: Uint8Array, from: number, to: number): SeriesK
     repeated ??= tags.find(([name], i) => i > 0 && name === tags[i - 1]![0])?.[0];
   }
   if (repeated !== undefined) return `a series of ${measurement} has the label "${repeated}" twice`;
-  return { measurement, tags };
+  return metricKey(measurement, tags);
 }
 
 function readLabel(reader: PbfReader, end: number): Label | undefined {

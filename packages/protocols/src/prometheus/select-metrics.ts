@@ -1,13 +1,15 @@
-import { isStringType, type Column } from '@tdnode/common';
-import type { SupertableGroup, TableMeta } from '@tdnode/contracts';
+import { isOverflowTag, isStringType, type Column } from '@tdnode/common';
+import type { Condition, SupertableGroup, TableMeta } from '@tdnode/contracts';
 import { sentName } from '@tdnode/coordinator';
-import { labelsOf, matcherCondition, type LabelMatcher } from './matchers.ts';
+import { labelsOf, matcherCondition, nullTest, type LabelMatcher } from './matchers.ts';
 import { IS_NAN, VALUE } from './samples.ts';
 
 /** A supertable as a metric. Its labels are in the order of its group's tags. */
 export interface Metric {
   readonly name: string;
   readonly labels: ReadonlyMap<string, Column>;
+  /** Whether `OVERFLOW_TAG` follows them. */
+  readonly hasOverflow: boolean;
 }
 
 /** What a query reads. A group's columns are the value and, if there is one, the mark of a NaN. */
@@ -40,10 +42,12 @@ export function selectMetrics(
     const [value, isNan] = [VALUE, IS_NAN].map((field) => numericField(schema.columns, field));
     const labels = labelsOf(schema);
     if (kind !== 'stable' || value === undefined) continue;
-    if (!required.every((label) => labels.has(label))) continue;
-    metrics.set(uid, { name, labels });
+    const overflow = schema.tags.find(isOverflowTag);
+    const hasRequired = required.every((label) => labels.has(label));
+    if (!hasRequired && overflow === undefined) continue;
+    metrics.set(uid, { name, labels, hasOverflow: overflow !== undefined });
     const columns = (isNan ? [value, isNan] : [value]).map(idAndType);
-    const tags = Array.from(labels.values(), idAndType);
+    const tags = [...labels.values(), ...(overflow ? [overflow] : [])].map(idAndType);
     const key = JSON.stringify([
       columns,
       tags,
@@ -51,14 +55,25 @@ export function selectMetrics(
     ]);
     if (groups.get(key)?.uids.push(uid) !== undefined) continue;
     charge(filterBytes);
-    const parts = matchers.flatMap((one) => {
-      const tag = labels.get(one.name);
-      return (tag && matcherCondition(one, tag)) ?? [];
-    });
-    const filter = parts.length > 1 ? ({ kind: 'and', parts } as const) : parts[0];
+    const filter = hasRequired ? filterOf(matchers, labels, overflow) : nullTest(overflow!, true);
     groups.set(key, { uids: [uid], filter, columns, tags });
   }
   return { metrics, groups: [...groups.values()] };
+}
+
+/** Any label may be in a series' overflow, so the caller must test the series that have one. */
+function filterOf(
+  matchers: readonly LabelMatcher[],
+  labels: Metric['labels'],
+  overflow: Column | undefined,
+): Condition | undefined {
+  const parts = matchers.flatMap((one) => {
+    const tag = labels.get(one.name);
+    return (tag && matcherCondition(one, tag)) ?? [];
+  });
+  const onTags = parts.length > 1 ? ({ kind: 'and', parts } as const) : parts[0];
+  if (onTags === undefined || overflow === undefined) return onTags;
+  return { kind: 'or', parts: [onTags, nullTest(overflow, true)] };
 }
 
 function numericField(columns: readonly Column[], name: string): Column | undefined {

@@ -2,8 +2,8 @@
 import type { Compression } from '@tdnode/common';
 import { BadRequestError } from '../failure.ts';
 
-/** Maximum decompressed size. It is checked against the block's header before decompressing. */
-const MAX_DECOMPRESSED_BYTES = 32 * 1024 * 1024;
+/** The largest body of remote write and OTLP, as in Prometheus. It applies before and after decompression. */
+export const METRICS_BODY_BYTES = 32 * 1024 * 1024;
 /** Up to this size, a block takes under a millisecond, and is parsed from this core's cache. */
 const SYNC_BYTES = 1024 * 1024;
 
@@ -17,11 +17,9 @@ snappy.catch(() => undefined); // reported to each request that awaits it
 /** Its errors are BadRequestError. */
 export const SNAPPY: Compression = {
   name: 'snappy',
-  maxBytes: MAX_DECOMPRESSED_BYTES,
+  maxBytes: METRICS_BODY_BYTES,
   tooLarge: () =>
-    new BadRequestError(
-      `the body is larger than ${MAX_DECOMPRESSED_BYTES} bytes after decompression`,
-    ),
+    new BadRequestError(`the body is larger than ${METRICS_BODY_BYTES} bytes after decompression`),
   statedBytes: decompressedLength,
   decompress,
 };

@@ -31,12 +31,18 @@ export function readWriteRequest2(bytes: Uint8Array, batch: PointBatch): Unstore
   const labels = new PbfWriter();
   const countKey = keyBudgetOf(bytes.length);
   const unstored = { exemplars: 0 };
-  let line = 0;
-  for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
+  const { part } = batch;
+  let { line } = part.start;
+  reader.pos = part.start.offset;
+  while (reader.pos < bytes.length) {
+    const offset = reader.pos;
+    const field = reader.nextField();
+    if (field === 0) break;
     if (field !== 5) {
       reader.skip(reader.type);
       continue;
     }
+    if (part.endsAt(offset, line)) break;
     const end = endOfField(reader, bytes.length);
     const start = reader.pos;
     const series =

@@ -24,8 +24,13 @@ export function readWriteRequest(bytes: Uint8Array, batch: PointBatch): Unstored
   const reader = new PbfReader(bytes);
   const samples = new SampleReader(reader, batch);
   const unstored = { exemplars: 0 };
-  let line = 0;
-  for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
+  const { part } = batch;
+  let { line } = part.start;
+  reader.pos = part.start.offset;
+  while (reader.pos < bytes.length) {
+    if (part.endsAt(reader.pos, line)) return unstored;
+    const field = reader.nextField();
+    if (field === 0) break;
     if (field === 4 || field === 5)
       throw new BadRequestError(
         'the body is of remote write 2.0: set Content-Type to application/x-protobuf;proto=io.prometheus.write.v2.Request',

@@ -6,7 +6,7 @@ import { databaseOf } from '../database-name.ts';
 import { BadRequestError, protocolErrorHandler, sendLine } from '../failure.ts';
 import type { ProtocolServices } from '../services.ts';
 import type { Unstored } from './samples.ts';
-import { SNAPPY } from './snappy.ts';
+import { METRICS_BODY_BYTES, SNAPPY } from './snappy.ts';
 import { readWriteRequest2 } from './write-request-2.ts';
 import { readWriteRequest } from './write-request.ts';
 
@@ -22,12 +22,17 @@ const VERSION_2 = 'io.prometheus.write.v2.Request';
 /** The plugin of remote write. */
 export function remoteWriteRoute(services: ProtocolServices): FastifyPluginAsync {
   return async (app) => {
-    app.setErrorHandler(protocolErrorHandler(sendLine));
+    app.setErrorHandler(protocolErrorHandler(sendFailure));
     for (const url of [`${PATH}*`, '/api/v1/write'])
       app.post(url, { config: { auth: 'protocol' } }, (request, reply) =>
         write(request, reply, services),
       );
   };
+}
+
+/** vmagent repeats a request for ever after a 413, and drops it only after a 400. */
+function sendFailure(reply: FastifyReply, message: string): void {
+  sendLine(reply.statusCode === 413 ? reply.code(400) : reply, message);
 }
 
 async function write(
@@ -45,12 +50,15 @@ async function write(
     );
   if (!/^(snappy|identity|(x-)?gzip)$/iu.test(encoding))
     return sendLine(reply.code(415), `Content-Encoding ${encoding} is not supported, only snappy`);
-  const body = await request.payload.read(SNAPPY);
-  let exemplars = 0;
+  const body = await request.payload.read(SNAPPY, METRICS_BODY_BYTES);
+  // A part may be read several times, and only its last reading counts.
+  const exemplarsByPart = new Map<number, number>();
   const read = (batch: PointBatch): void => {
-    ({ exemplars } = readRequest(message, body, batch));
+    exemplarsByPart.set(batch.part.start.offset, readRequest(message, body, batch).exemplars);
   };
   const { rows, refusals } = await data.writePoints(db, read, { user: request.user });
+  let exemplars = 0;
+  for (const count of exemplarsByPart.values()) exemplars += count;
   noteUnstored('Prometheus exemplars', exemplars);
   reply.headers({
     'X-Prometheus-Remote-Write-Samples-Written': String(rows),

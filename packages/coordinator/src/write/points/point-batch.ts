@@ -6,6 +6,7 @@ import { TDENGINE_2 } from '@tdnode/common';
 import { MeasurementRows } from '../rows/measurement-rows.ts';
 import { WriteMemory } from '../rows/write-memory.ts';
 import { KnownSeries, NO_LIKENESS } from './known-series.ts';
+import { RequestPart } from './request-part.ts';
 import type { SeriesCache } from './series-cache.ts';
 import type { SeriesKey } from './series-key.ts';
 import type { Supertable } from './supertable.ts';
@@ -55,6 +56,8 @@ export class PointBatch {
    * `name` does not.
    */
   sharesRows = false;
+  /** The points to read. */
+  part = new RequestPart();
   /** The keys of series whose table was not known when they were read. */
   readonly newSeries = new Map<number, SeriesKey>();
   readonly refusals: Refusal[] = [];

@@ -2,7 +2,9 @@
 import {
   ErrorCode,
   NARROW_ROW_BYTES_MAX,
+  NARROW_TAG_BYTES_MAX,
   ROW_BYTES_MAX,
+  TAG_BYTES_MAX,
   TDENGINE_2,
   TaosError,
   errorMessageOf,
@@ -101,8 +103,13 @@ export class PointCatalog {
 
   get schemaRules(): SchemaRules {
     const { timeName } = this.#environment.naming?.() ?? TDENGINE_2;
-    const isWide = this.#environment.featureLevel() >= Level.wideRows;
-    return { timeName, rowBytesMax: isWide ? ROW_BYTES_MAX : NARROW_ROW_BYTES_MAX };
+    const level = this.#environment.featureLevel();
+    return {
+      timeName,
+      rowBytesMax: level >= Level.wideRows ? ROW_BYTES_MAX : NARROW_ROW_BYTES_MAX,
+      tagBytesMax: level >= Level.wideTags ? TAG_BYTES_MAX : NARROW_TAG_BYTES_MAX,
+      allowsOverflow: level >= Level.wideTags,
+    };
   }
 
   /** Looks the database up, and creates it if that is allowed; throws TaosError. */

@@ -15,7 +15,9 @@ import { runWrite } from '../run-write.ts';
 import { PointCatalog, type PointEnvironment, type PointOptions } from './point-catalog.ts';
 import { PointDatabase } from './point-database.ts';
 import { PointSource, type PointsWritten, type ReadPoints } from './point-source.ts';
+import type { RequestPart } from './request-part.ts';
 import type { PointNaming } from './stored-names.ts';
+import { writeInParts } from './write-in-parts.ts';
 
 /** The settings of schemaless writes. */
 export interface PointSettings {
@@ -87,11 +89,20 @@ export class PointWriter {
   }
 
   /** Stores the valid points and reports the others. Throws TaosError if the request as a whole fails. */
-  async write(
+  write(
     db: string,
     read: ReadPoints,
     session: Session,
     options: PointOptions = {},
+  ): Promise<PointsWritten> {
+    return writeInParts((part) => this.#writePart(db, readerOf(part, read), session, options));
+  }
+
+  async #writePart(
+    db: string,
+    read: ReadPoints,
+    session: Session,
+    options: PointOptions,
   ): Promise<PointsWritten> {
     const { vnodes, clock, payloads, pool, counts, keepsBatches } = this.#options;
     let database = this.#databases.get(db);
@@ -148,4 +159,12 @@ export class PointWriter {
       `points are written to database ${name}, which has update 0: a field is ignored if its series already has a value for it at that timestamp. To let the later value count, run: alter database ${name} update 2`,
     );
   }
+}
+
+function readerOf(part: RequestPart, read: ReadPoints): ReadPoints {
+  return (batch) => {
+    part.rewind();
+    batch.part = part;
+    read(batch);
+  };
 }

@@ -1,8 +1,8 @@
 /** A supertable's schema while it grows to hold a request, kept within the limits that the mnode enforces. Pure. */
 import {
   COLUMN_NAME_MAX,
+  OVERFLOW_TAG,
   SqlType,
-  TAG_BYTES_MAX,
   declaredType,
   isPseudoColumn,
   isStringType,
@@ -14,6 +14,7 @@ import {
   growthAction,
   printNewTable,
   schemaSize,
+  type ByteLimits,
   type ColumnShape,
   type SchemaSize,
 } from '@tdnode/sql';
@@ -26,10 +27,19 @@ export interface Need extends ColumnShape {
 }
 
 /** What the settings and the feature level decide of a schema. */
-export interface SchemaRules {
+export interface SchemaRules extends ByteLimits {
   /** The time column of a new supertable, unless a field or tag has that name. */
   readonly timeName: string;
-  readonly rowBytesMax: number;
+  /** Whether a supertable may get `OVERFLOW_TAG`. */
+  readonly allowsOverflow: boolean;
+}
+
+/** The changes for one point, while they are checked. */
+interface Trial {
+  size: SchemaSize;
+  readonly changes: ColumnShape[];
+  /** Their stored names. */
+  readonly names: Set<string>;
 }
 
 /** The maximum length of a string, in its type's unit: characters for NCHAR, otherwise bytes. */
@@ -54,13 +64,14 @@ export class SchemaDraft {
   };
   readonly #names: Set<string>;
   #size: SchemaSize;
+  #addsOverflowTag = false;
 
   constructor(measurement: string, stored: Supertable, rules: SchemaRules) {
     const { columns, tags } = stored.schema;
     this.#measurement = measurement;
     this.#stored = stored;
     this.#rules = rules;
-    this.#names = new Set([PLACEHOLDER_TAG, ...[...columns, ...tags].map(({ name }) => name)]);
+    this.#names = new Set([PLACEHOLDER, OVERFLOW_TAG, ...columns, ...tags].map(({ name }) => name));
     this.#size = schemaSize({ columns: columns.length === 0 ? [TIME] : columns, tags });
   }
 
@@ -71,30 +82,35 @@ export class SchemaDraft {
   }
 
   /**
+   * The names of the needed tags that the supertable cannot have. Its room shrinks unless a tag is
+   * dropped, so a series gets the same answer each time.
+   */
+  misfits(needs: readonly Need[]): Set<string> {
+    const trial = this.#newTrial();
+    const misfits = new Set<string>();
+    for (const need of needs) {
+      const problem = this.#try(need, trial);
+      // A label without a name is invalid for Prometheus too.
+      if (problem !== undefined && need.role === 'tag' && need.name !== '') misfits.add(need.name);
+    }
+    return misfits;
+  }
+
+  /**
    * Plans all changes that a point needs. If one is impossible, it plans none and returns the
    * reason.
    */
-  admit(needs: readonly Need[]): string | undefined {
+  admit(needs: readonly Need[], needsOverflowTag: boolean): string | undefined {
     if (this.#stored.isLocked) return this.#reasonOfLock(needs[0]!);
-    const size = { ...this.#size };
-    const names = new Set<string>();
-    const changes: ColumnShape[] = [];
+    const trial = this.#newTrial();
     for (const need of needs) {
-      const { role, type } = need;
-      const before = this.find(need.name, role);
-      const name = before?.name ?? this.#freeName(need, names);
-      const noun = role === 'field' ? 'column' : 'tag';
-      if (before === undefined) size[`${noun}s`]++;
-      size[`${noun}Bytes`] +=
-        widthInRow(type, need.bytes) - (before ? widthInRow(type, before.bytes) : 0);
-      const problem = this.#brokenLimit(need, name, size);
+      const problem = this.#try(need, trial);
       if (problem !== undefined) return problem;
-      names.add(name);
-      changes.push({ name, type, bytes: need.bytes });
     }
-    needs.forEach(({ name, role }, i) => this.#changes[role].set(name, changes[i]!));
-    for (const name of names) this.#names.add(name);
-    this.#size = size;
+    needs.forEach(({ name, role }, i) => this.#changes[role].set(name, trial.changes[i]!));
+    for (const name of trial.names) this.#names.add(name);
+    this.#size = trial.size;
+    this.#addsOverflowTag ||= needsOverflowTag;
     return undefined;
   }
 
@@ -102,6 +118,7 @@ export class SchemaDraft {
   statements(table: string): string[] {
     const columns = this.#padded('field');
     const tags = this.#padded('tag');
+    const overflow = this.#addsOverflowTag ? [OVERFLOW_TAG] : [];
     if (this.#stored.schemaUid !== 0) {
       const { fields: ownColumns, tags: ownTags } = this.#stored;
       const actions = [
@@ -109,6 +126,7 @@ export class SchemaDraft {
           growthAction('column', ownColumns.get(sentName(one.name, 'field')), one),
         ),
         ...tags.map((one) => growthAction('tag', ownTags.get(sentName(one.name, 'tag')), one)),
+        ...overflow.map((one) => growthAction('tag', undefined, one)),
       ];
       return actions
         .filter((action) => action !== undefined)
@@ -120,9 +138,30 @@ export class SchemaDraft {
     while (this.#names.has(time)) time = `_${time}`;
     const shape = {
       columns: [{ ...TIME, name: time }, ...columns],
-      tags: tags.length === 0 ? [PLACEHOLDER] : tags,
+      tags: [...(tags.length === 0 ? [PLACEHOLDER] : tags), ...overflow],
     };
     return [printNewTable(table, shape)];
+  }
+
+  #newTrial(): Trial {
+    return { size: this.#size, changes: [], names: new Set() };
+  }
+
+  /** Adds a change to the trial, or returns the limit that it would break. */
+  #try(need: Need, trial: Trial): string | undefined {
+    const { role, type, bytes } = need;
+    const before = this.find(need.name, role);
+    const name = before?.name ?? this.#freeName(need, trial.names);
+    const noun = role === 'field' ? 'column' : 'tag';
+    const size = { ...trial.size };
+    if (before === undefined) size[`${noun}s`]++;
+    size[`${noun}Bytes`] += widthInRow(type, bytes) - (before ? widthInRow(type, before.bytes) : 0);
+    const problem = this.#brokenLimit(need, name, size);
+    if (problem !== undefined) return problem;
+    trial.size = size;
+    trial.names.add(name);
+    trial.changes.push({ name, type, bytes });
+    return undefined;
   }
 
   #reasonOfLock({ name, role }: Need): string {
@@ -147,7 +186,7 @@ export class SchemaDraft {
       return `the name of ${role} ${JSON.stringify(name)} has a control character`;
     if (need.bytes > LONGEST[role])
       return `${what} is longer than ${LONGEST[role]} ${need.type === SqlType.NCHAR ? 'characters' : 'bytes'}`;
-    const limit = exceededLimit({ ...size, tags: Math.max(size.tags, 1) }, this.#rules.rowBytesMax);
+    const limit = exceededLimit({ ...size, tags: Math.max(size.tags, 1) }, this.#rules);
     return limit && `"${this.#measurement}" has no room for ${what}: ${limit}`;
   }
 
@@ -164,7 +203,7 @@ export class SchemaDraft {
     );
     const { columnBytes, tagBytes } = this.#size;
     const room =
-      role === 'field' ? this.#rules.rowBytesMax - columnBytes : TAG_BYTES_MAX - tagBytes;
+      role === 'field' ? this.#rules.rowBytesMax - columnBytes : this.#rules.tagBytesMax - tagBytes;
     return rowBytes(padded) - rowBytes(exact) <= room ? padded : exact;
   }
 }

@@ -5,6 +5,7 @@
 import { SqlType, isStringType, typeWidth, hasLength, type TagValue } from '@tdnode/common';
 import { forbiddenSeries } from '../../tables/series-tables.ts';
 import type { FieldColumn } from '../rows/field-column.ts';
+import { withOverflow } from './overflow.ts';
 import type { PointRows } from './point-batch.ts';
 import { SchemaDraft, type Need, type SchemaRules } from './schema-draft.ts';
 import type { SeriesKey } from './series-key.ts';
@@ -82,14 +83,25 @@ export function planGrowth(
     }
     draft ??= new SchemaDraft(rows.name, stored, rules);
     const needs = fieldNeeds(growing, row, draft, stored);
-    if (typeof key === 'object' && tags === undefined) addTagNeeds(needs, key, draft);
-    hasMetLock ||= stored.isLocked && needs.length > 0;
-    const problem =
-      needs.length === 0
-        ? undefined
-        : (reasonOfGrants(keyOf(series), rows) ?? frozenReason ?? draft.admit(needs));
+    const placed =
+      typeof key === 'object' && tags === undefined
+        ? placeTags(key, stored, draft, rules)
+        : { values: tags, needs: [], needsOverflowTag: false };
+    const { values, needsOverflowTag } = placed;
+    if (typeof values === 'string') {
+      rows.refuse(row, values);
+      continue;
+    }
+    needs.push(...placed.needs);
+    const changesSchema = needs.length > 0 || needsOverflowTag;
+    hasMetLock ||= stored.isLocked && changesSchema;
+    const problem = changesSchema
+      ? (reasonOfGrants(keyOf(series), rows) ??
+        frozenReason ??
+        draft.admit(needs, needsOverflowTag))
+      : undefined;
     if (problem !== undefined) rows.refuse(row, problem);
-    else if (typeof key === 'object') admitted.set(series, tags && { series, key, tags });
+    else if (typeof key === 'object') admitted.set(series, values && { series, key, tags: values });
   }
   const statements = draft?.statements(table) ?? [];
   const series =
@@ -151,7 +163,35 @@ function fieldNeeds(
   return needs;
 }
 
-function addTagNeeds(needs: Need[], { tags }: SeriesKey, draft: SchemaDraft): void {
+/** Where the tags of a series go. */
+interface PlacedTags {
+  /** See `tagValuesOf`. */
+  readonly values: TagValue[] | string | undefined;
+  readonly needs: readonly Need[];
+  readonly needsOverflowTag: boolean;
+}
+
+/** Plans the tags of a series that does not fit the supertable as it is. */
+function placeTags(
+  key: SeriesKey,
+  stored: Supertable,
+  draft: SchemaDraft,
+  { allowsOverflow }: SchemaRules,
+): PlacedTags {
+  const needs = tagNeeds(key, draft);
+  // A lock refuses the series by the name of its own label.
+  const hasOverflow = stored.overflowTag !== undefined || (allowsOverflow && !stored.isLocked);
+  const misfits = key.hasLabels && hasOverflow ? draft.misfits(needs) : new Set<string>();
+  if (misfits.size === 0) return { values: undefined, needs, needsOverflowTag: false };
+  return {
+    values: tagValuesOf(withOverflow(key.tags, misfits), stored),
+    needs: needs.filter(({ name }) => !misfits.has(name)),
+    needsOverflowTag: stored.overflowTag === undefined,
+  };
+}
+
+function tagNeeds({ tags }: SeriesKey, draft: SchemaDraft): Need[] {
+  const needs: Need[] = [];
   for (const [name, value] of tags) {
     const { type, bytes: room } = draft.find(name, 'tag') ?? { type: SqlType.NCHAR, bytes: 0 };
     if (!hasLength(type)) continue;
@@ -161,4 +201,5 @@ function addTagNeeds(needs: Need[], { tags }: SeriesKey, draft: SchemaDraft): vo
     );
     if (bytes > room) needs.push({ name, role: 'tag', type, bytes });
   }
+  return needs;
 }

@@ -9,6 +9,8 @@ export interface SeriesKey {
   readonly table?: string;
   /** The output of `writeSeriesKey`, if the key already arrived in that form. */
   readonly text?: string;
+  /** The tags are Prometheus' labels, so those that cannot be stored as tags go to `OVERFLOW_TAG`. */
+  readonly hasLabels?: true;
 }
 
 /**

@@ -1,9 +1,12 @@
 /** The supertable of a measurement, as points are matched against it. */
 import {
+  OVERFLOW_TAG,
   SHARED_VALUE_BYTES,
   SqlType,
   TABLE_NAME_MAX,
+  countedTags,
   hasLength,
+  isOverflowTag,
   typeWidth,
   type Column,
   type Schema,
@@ -13,6 +16,7 @@ import type { Condition, TableMeta } from '@tdnode/contracts';
 import { filterOfTable } from '@tdnode/query';
 import { convertTag } from '../rows/conversion.ts';
 import type { StoredFields } from '../rows/stored-fields.ts';
+import type { StoredTags } from './overflow.ts';
 import { childTableName, type SeriesKey } from './series-key.ts';
 import { PLACEHOLDER_TAG, sentName, type Role } from './stored-names.ts';
 
@@ -20,6 +24,8 @@ import { PLACEHOLDER_TAG, sentName, type Role } from './stored-names.ts';
 export interface Supertable extends StoredFields {
   /** By the names that points use. */
   readonly tags: ReadonlyMap<string, Column>;
+  /** Its `OVERFLOW_TAG`, which is not in `tags`. */
+  readonly overflowTag: Column | undefined;
   /** Why the measurement cannot have a supertable, if it cannot. */
   readonly obstacle: string | undefined;
   /** See `TableMeta`. */
@@ -43,13 +49,14 @@ const RECENT_LENGTH = 256;
 export function supertableOf(name: string, table: TableMeta | undefined): Supertable {
   const { schema, schemaUid } =
     table?.kind === 'stable' ? table : { schema: NO_SCHEMA, schemaUid: 0 };
-  const tags = schema.tags.filter((tag) => tag.name !== PLACEHOLDER_TAG);
+  const tags = countedTags(schema.tags).filter((tag) => tag.name !== PLACEHOLDER_TAG);
   return {
     schema,
     schemaUid,
     keepDays: table?.kind === 'stable' ? table.keepDays : undefined,
     fields: bySentName(schema.columns.slice(1), 'field'),
     tags: bySentName(tags, 'tag'),
+    overflowTag: schema.tags.find(isOverflowTag),
     obstacle: obstacleOf(name, table),
     permitted: table?.permitted,
     isLocked: table?.isLocked === true,
@@ -94,8 +101,8 @@ function bySentName(columns: readonly Column[], role: Role): Map<string, Column>
  * widened, and the reason if a value can never be stored.
  */
 export function tagValuesOf(
-  key: SeriesKey,
-  { schema, schemaUid, tags }: Supertable,
+  key: StoredTags,
+  { schema, schemaUid, tags, overflowTag }: Supertable,
 ): TagValue[] | string | undefined {
   const values: TagValue[] = schema.tags.map(() => null);
   let fits = schemaUid !== 0;
@@ -112,7 +119,13 @@ export function tagValuesOf(
     else if (tag === undefined || hasLength(tag.type)) fits = false;
     else return converted!.reason;
   }
-  return fits ? values : undefined;
+  if (key.overflow === undefined) return fits ? values : undefined;
+  const overflow = Buffer.from(key.overflow);
+  if (overflow.length > OVERFLOW_TAG.bytes)
+    return `the labels without a tag of their own take ${overflow.length} bytes as JSON, and ${OVERFLOW_TAG.bytes} are allowed`;
+  if (!fits || overflowTag === undefined) return undefined;
+  values[schema.tags.indexOf(overflowTag)] = overflow;
+  return values;
 }
 
 /** Whether the user's grants cover a new table of a series, even if its tags do not fit yet. */

@@ -1,0 +1,35 @@
+/** The value of `OVERFLOW_TAG`: a JSON object with labels, in the order of their names. Pure. */
+import type { SeriesKey } from './series-key.ts';
+
+type Labels = SeriesKey['tags'];
+
+/** A series' tags as they are stored. */
+export interface StoredTags {
+  /** Those with a tag of their own. */
+  readonly tags: Labels;
+  /** The value of `OVERFLOW_TAG`, if there are others. */
+  readonly overflow?: string;
+}
+
+/** Moves the labels with these names to the overflow. */
+export function withOverflow(labels: Labels, names: ReadonlySet<string>): StoredTags {
+  // An object would reorder the names that are numbers.
+  const members = labels
+    .filter(([name]) => names.has(name))
+    .map(([name, value]) => `${JSON.stringify(name)}:${JSON.stringify(value)}`);
+  return { tags: labels.filter(([name]) => !names.has(name)), overflow: `{${members.join()}}` };
+}
+
+/** The labels in a value; undefined if SQL has set it to anything but an object of strings. */
+export function overflowLabels(text: string): Labels | undefined {
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(text);
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) return undefined;
+  const labels = Object.entries(parsed);
+  return labels.every(([, value]) => typeof value === 'string') ? labels : undefined;
+}

@@ -1,0 +1,45 @@
+/** The limits on the tags of a supertable. */
+import {
+  NARROW_TAG_BYTES_MAX,
+  TAG_BYTES_MAX,
+  countedTags,
+  invalidOperation,
+  rowBytes,
+  type Column,
+  type TaosError,
+} from '@tdnode/common';
+import { Level, type Session } from '@tdnode/contracts';
+import { stateOf, type Context } from '../context.ts';
+import { levelInForce } from '../sdb/state.ts';
+
+/** What the tags of a supertable may have. */
+export interface TagLimit {
+  /** The bytes of all its `counted` tags. */
+  readonly bytes: number;
+  /** The tags that count. */
+  counted(tags: readonly Column[]): readonly Column[];
+}
+
+export const WIDEST_TAGS: TagLimit = { bytes: TAG_BYTES_MAX, counted: countedTags };
+const NARROW_TAGS: TagLimit = { bytes: NARROW_TAG_BYTES_MAX, counted: (tags) => tags };
+
+/** Only dialect 3 exceeds TDengine's limit, unless the supertable's `existing` tags already do. */
+export function tagLimitOf(
+  context: Context,
+  { dialect }: Session,
+  existing: readonly Column[] = [],
+): TagLimit {
+  if (rowBytes(existing) > NARROW_TAG_BYTES_MAX) return WIDEST_TAGS;
+  const isWide = dialect === 3 && levelInForce(stateOf(context)) >= Level.wideTags;
+  return isWide ? WIDEST_TAGS : NARROW_TAGS;
+}
+
+/** Throws TSC_INVALID_OPERATION if the tags, among which `changed` is new or longer, are too wide. */
+export function checkTagBytes(tags: readonly Column[], changed: Column, limit: TagLimit): void {
+  const tooLong = (reason: string): TaosError =>
+    invalidOperation('tag length too long', `${changed.name}: ${reason}`);
+  if (rowBytes(limit.counted(tags)) > limit.bytes)
+    throw tooLong(`all tags may have ${limit.bytes} bytes`);
+  if (rowBytes(limit.counted([changed])) > NARROW_TAG_BYTES_MAX)
+    throw tooLong(`a tag may have ${NARROW_TAG_BYTES_MAX} bytes`);
+}
