@@ -2,7 +2,7 @@
  * `/grafana/query` for TDengine 2.1's Grafana plugin: one request carries all the queries of a
  * panel.
  */
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import type { RequestContext, SqlService } from '@tdnode/coordinator';
 import { refuseSubscribe } from '../requests/refuse-subscribe.ts';
 import { Datapoints, type PanelQuery } from './datapoints.ts';
@@ -31,8 +31,8 @@ export function readPanelQueries(body: Uint8Array): PanelQuery[] {
 }
 
 /**
- * Runs the queries and returns the response body. As in 2.1.2, a failed query contributes no
- * series. Throws 512 if any is `subscribe`.
+ * Runs the queries and returns the response body. As in 2.1.2, a refused query contributes no
+ * series. Throws if a result is incomplete, and 512 if any query is `subscribe`.
  */
 export async function runPanelQueries(
   queries: readonly PanelQuery[],
@@ -55,17 +55,22 @@ async function runPanelQuery(
   context: RequestContext,
   rowLimit: number,
 ): Promise<string> {
-  try {
-    const result = await service.execute(Buffer.from(query.sql), context);
-    if (result.kind !== 'rows') return '';
-    const points = new Datapoints(query, result.columns, result.precision);
-    for await (const batch of result.batches) {
-      points.add(batch, Math.min(batch.rows, rowLimit - points.rows));
-      if (points.rows >= rowLimit) break;
-    }
-    return points.text();
-  } catch (error) {
-    if (error instanceof TaosError) return '';
-    throw error;
+  const result = await service.execute(Buffer.from(query.sql), context).catch(noResult);
+  if (result?.kind !== 'rows') return '';
+  const points = new Datapoints(query, result.columns, result.precision);
+  for await (const batch of result.batches) {
+    // The response has no mark for a cut, so the panel would lack series without a word.
+    if (points.rows + batch.rows > rowLimit)
+      throw invalidOperation(
+        `the result has more than ${rowLimit} rows`,
+        `query ${query.refId}: use longer intervals, or raise restfulRowLimit`,
+      );
+    points.add(batch, batch.rows);
   }
+  return points.text();
+}
+
+function noResult(error: unknown): undefined {
+  if (error instanceof TaosError) return undefined;
+  throw error;
 }

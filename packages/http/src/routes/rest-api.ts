@@ -43,6 +43,12 @@ import { RowStream } from '../results/row-stream.ts';
 import { adapterParametersOf, sqlParametersOf } from '../requests/sql-parameters.ts';
 import { refuseSubscribe } from '../requests/refuse-subscribe.ts';
 
+/**
+ * Where TDengine's Grafana plug-in sends its queries. It ignores `truncated`, and only the lack of a
+ * database and of parameters tells it from other clients.
+ */
+const GRAFANA_URL = '/rest/sqlutc';
+
 /** The size and format of responses. */
 export interface ResultSettings extends FormatSettings {
   /** restfulRowLimit. */
@@ -124,12 +130,10 @@ export class RestApi {
         responseFormat,
         hasObjects,
       });
-      const sending = this.#sendRows(
-        reply,
-        result,
-        format,
-        responseFormat === 3 && (compatibility.assumesDrivers || isTdengine3Driver(raw)),
-      );
+      const isDriver =
+        raw.url === GRAFANA_URL ||
+        (responseFormat === 3 && (compatibility.assumesDrivers || isTdengine3Driver(raw)));
+      const sending = this.#sendRows(reply, result, format, isDriver);
       if (sending !== undefined) await sending;
     }
     // The result went to the raw response, so no hook has run.

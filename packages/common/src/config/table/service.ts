@@ -276,7 +276,7 @@ export const serviceParameters = {
     0,
     10000000,
     'server overridable',
-    'Replaces restfulRowLimit for TDengine 3 drivers, which would not notice a truncated result: a longer one fails. 0: no limit. Default: restfulRowLimit if that is set.',
+    'Replaces restfulRowLimit for TDengine 3 drivers and the Grafana plug-in, which would not notice a truncated result: a longer one fails. 0: no limit. Default: restfulRowLimit if that is set.',
   ),
   compatibleWith: version(
     [2, 3, 3.3],
