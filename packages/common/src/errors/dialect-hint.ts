@@ -5,7 +5,7 @@ import {
   type SqlDialect,
   type TdengineDialect,
 } from '../types/sql-dialect.ts';
-import { TaosError, reasonOf } from './taos-error.ts';
+import { TaosError, withHint } from './taos-error.ts';
 
 /** The one that the manual recommends comes first, and the oldest last. */
 const PREFERRED: readonly TdengineDialect[] = [3, 33, 2];
@@ -21,13 +21,8 @@ export function withDialectHint(
   own: SqlDialect,
   accepting: SqlDialect,
 ): TaosError {
-  const { code, message, position, code3 } = error;
-  const cause = error.detail ?? reasonOf(error) ?? message;
-  const detail = `${cause}; dialect ${dialectName(accepting)} accepts this, but dialect ${dialectName(own)} is in use`;
-  return new TaosError(code, message, {
-    detail,
-    ...(position !== undefined && { position }),
-  }).withCode3(code3);
+  const hint = `dialect ${dialectName(accepting)} accepts this, but dialect ${dialectName(own)} is in use`;
+  return withHint(error, hint);
 }
 
 /** Runs a check that has no effects. If it throws TaosError, it is tried in the other dialects for a hint. */

@@ -3,7 +3,9 @@ import { vectorValue } from '@tdnode/common';
 import type { QueryResult } from '../data-service.ts';
 
 /** The strings in the first column of a result, without NULLs. */
-export async function firstColumnStrings({ batches }: QueryResult): Promise<string[]> {
+export async function firstColumnStrings({
+  batches,
+}: Pick<QueryResult, 'batches'>): Promise<string[]> {
   const strings: string[] = [];
   for await (const { rows, columns } of batches)
     for (let row = 0; row < rows; row++) {

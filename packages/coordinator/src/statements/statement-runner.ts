@@ -22,6 +22,8 @@ import type { Subscription, SubscriptionSource } from '../feed/feed-types.ts';
 import { openSubscription, type SubscriptionStart } from '../feed/subscription.ts';
 import { withAcceptingDialect } from './dialect-trial.ts';
 import { inClientLayout } from './result-layouts.ts';
+import { withWorkingSpelling } from './spelling-hint.ts';
+import type { SentStatement } from './trial.ts';
 import { withVarchar } from './varchar-definitions.ts';
 import { ObservedStatement, codeOf } from '../sessions/observe.ts';
 import { mayRead } from '../access/rights.ts';
@@ -130,7 +132,7 @@ export class StatementRunner {
       work.writes.addFailure(context.user);
       observed.report(codeOf(error), 0);
       if (dialect === undefined) throw error;
-      throw await withAcceptingDialect(error, { sql, context }, dialect, this.#parts);
+      throw await this.#withHints(error, { sql, context }, dialect);
     }
   }
 
@@ -171,10 +173,16 @@ export class StatementRunner {
     } catch (error) {
       observed.report(codeOf(error), 0);
       if (dialect === undefined || parsed !== undefined) throw error;
-      throw await withAcceptingDialect(error, { sql, context, bindings }, dialect, this.#parts);
+      throw await this.#withHints(error, { sql, context, bindings }, dialect);
     } finally {
       context.parsing?.close();
     }
+  }
+
+  /** Another spelling is the smaller change, so another dialect is named only if none works. */
+  async #withHints(error: unknown, sent: SentStatement, dialect: SqlDialect): Promise<unknown> {
+    const spelled = await withWorkingSpelling(error, sent, dialect, this.#parts);
+    return spelled === error ? withAcceptingDialect(error, sent, dialect, this.#parts) : spelled;
   }
 
   #checkLength(sql: Uint8Array): void {

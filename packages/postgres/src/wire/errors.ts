@@ -208,7 +208,8 @@ export function errorFields(error: unknown): ErrorFields {
     return { sqlState: SqlState.internalError, message: "internal error: see the server's log" };
   return {
     sqlState: sqlStateOf(error),
-    message: error.detail ?? error.message,
+    // The binder names a column in TDnode's quotes, which PostgreSQL's syntax lacks.
+    message: error.detail?.replace(/(?<= that is written )`([^`]*)`$/u, '"$1"') ?? error.message,
     detail: `TDnode error 0x${error.code.toString(16).padStart(4, '0')}: ${error.message}`,
   };
 }

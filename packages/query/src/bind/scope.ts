@@ -184,7 +184,8 @@ export class Scope {
       );
     const owner =
       table ?? this.table?.name ?? (this.members.length > 1 ? 'the join' : 'the subquery');
-    throw invalidOperation(reason, `${owner} has no column ${name}`, reference.start).withCode3(
+    const detail = `${owner} has no column ${name}${this.#hintOfCase(name)}`;
+    throw invalidOperation(reason, detail, reference.start).withCode3(
       ErrorCode3.PAR_INVALID_COLUMN,
     );
   }
@@ -226,6 +227,14 @@ export class Scope {
         return `'${value}' in quotes is a string; write the column as ${printName(name)}`;
     }
     return undefined;
+  }
+
+  /** Names the column that differs only in case, if there is one. */
+  #hintOfCase(name: string): string {
+    const folded = name.toLowerCase();
+    const names = this.members.flatMap((member) => [...member.names.keys()]);
+    const other = names.find((one) => one !== name && one.toLowerCase() === folded);
+    return other === undefined ? '' : `, but one that is written ${printName(other)}`;
   }
 
   #matches(reference: ColumnReference): ScopeColumn[] {
