@@ -105,7 +105,7 @@ const FULL_ONLY = [
   'hosts/{host-scripts,install,mistakes,netlab-cluster,take-over,tutorials,two-hosts}',
   'library/{connect,many-customers}',
   'model/{model,unread-damage}',
-  'monitoring/{debug-flags,faults,monitoring,prometheus-rules}',
+  'monitoring/{debug-flags,faults,monitoring,prometheus-rules,promql-page}',
   'proxies/proxies',
   'server/{bare-system,container-variables,corpus,idle,launcher,lifecycle}',
   'server/{memory-limit,neighbours,offline-commands,rude-clients,start}',
