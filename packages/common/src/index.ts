@@ -277,7 +277,7 @@ export {
 export type { ConfigEntry, ConfigProblem, LoadedConfig } from './config/load.ts';
 export type { Finding } from './config/table/row.ts';
 export { splitEndPoint } from './names/end-point.ts';
-export { readAmount } from './config/units.ts';
+export { exactSize, readAmount, roundedSize } from './config/units.ts';
 export {
   clusterSettingNames,
   configOfSettings,

@@ -34,6 +34,8 @@ export type * from './records/vgroups.ts';
 export { serveFallbacks, withFallbacks } from './release-0.2/fallbacks.ts';
 export * from './service.ts';
 export * from './services/catalog.ts';
+export type { SizeCut } from './records/databases.ts';
+export { MAX_ROW_BINS, type OldestRows, type RowBin } from './services/oldest-rows.ts';
 export { UsageOwner, type DiskUsage } from './services/disk-usage.ts';
 export * from './services/dnode-commands.ts';
 export * from './services/dnode-operations.ts';

@@ -293,6 +293,8 @@ export const Level = {
   tableMemory: 40,
   /** The recalculation after an undrop names the tables that are back. */
   returnedTables: 40,
+  /** The database option `max_size`. */
+  sizeLimits: 40,
 } as const;
 
 /** The highest level that this build supports. */

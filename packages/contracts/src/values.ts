@@ -244,6 +244,8 @@ export const dbOptions = structOf<DbOptions>({
   vgroups: transient<number>(),
   alteredUpdate: since(Level.duplicateRules, count),
   tracksRemovals: advisory(Level.retentionCutoff, bool),
+  maxSize: since(Level.sizeLimits, f64),
+  sizeShare: since(Level.sizeLimits, f64),
 });
 
 /** A column of a result, as `column_meta` prints it. */

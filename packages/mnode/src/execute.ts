@@ -31,6 +31,7 @@ import * as cluster from './catalog/cluster.ts';
 import * as databases from './catalog/databases.ts';
 import * as dnodes from './catalog/dnodes.ts';
 import { keepListWarning } from './catalog/keep-warning.ts';
+import { sizeWarning } from './expiry/database-size.ts';
 import { optionsWarning } from './catalog/replica-warnings.ts';
 import * as streams from './catalog/streams.ts';
 import { alterInflow, dropInflow } from './inflows/inflow-statements.ts';
@@ -113,14 +114,17 @@ export const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
         ? await databases.alterDatabase(context, statement, session)
         : await leadership.jobs.alterVgroups(context, statement, session);
     const ofKeep = before && keepListWarning(context, statement, before);
+    const ofSize = before && sizeWarning(context, statement.name, before);
     // Rows are at stake, and TDengine's clients show no warnings.
-    if (ofKeep !== undefined) context.logger.warn('MND', ofKeep);
-    return withWarnings(result, [ofKeep, optionsWarning(context, statement)]);
+    for (const warning of [ofKeep, ofSize])
+      if (warning !== undefined) context.logger.warn('MND', warning);
+    return withWarnings(result, [ofKeep, ofSize, optionsWarning(context, statement)]);
   },
   dropDatabase: databases.dropDatabase,
   use: databases.useDatabase,
   syncDatabase: databases.syncDatabase,
   trimDatabase: async (context, { name }, _session, { leadership }) => {
+    await leadership.sizeLimits.endGrace(databases.dbByName(context, name));
     await leadership.rowExpiry.trim(databases.dbByName(context, name));
     return databases.done;
   },

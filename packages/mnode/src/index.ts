@@ -76,6 +76,7 @@ export {
   expiryRecords,
   ttlRecords,
   schemaRecords,
+  sizeCutRecords,
   streamRecords,
   userRecords,
 } from './sdb/definitions.ts';

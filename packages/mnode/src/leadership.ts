@@ -4,6 +4,7 @@ import type { Context } from './context.ts';
 import { Cleanup } from './dropped/cleanup.ts';
 import { drainDropped, purgeDue } from './dropped/purge.ts';
 import { RowExpiry } from './expiry/row-expiry.ts';
+import { SizeLimits } from './expiry/size-limits.ts';
 import { TableExpiry } from './expiry/table-expiry.ts';
 import { Feeds } from './feed/feeds.ts';
 import type { JobService, OpenJobs } from './job-service.ts';
@@ -20,6 +21,7 @@ export class Leadership {
   readonly feeds: Feeds;
   readonly jobs: JobService;
   readonly rowExpiry: RowExpiry;
+  readonly sizeLimits: SizeLimits;
   readonly #context: Context;
   readonly #stop = new AbortController();
   readonly #cleanup: Cleanup;
@@ -39,6 +41,7 @@ export class Leadership {
     this.#cleanup = new Cleanup(context);
     this.#tagRebuilds = new TagRebuilds(context);
     this.rowExpiry = new RowExpiry(context);
+    this.sizeLimits = new SizeLimits(context, this.rowExpiry);
     this.#expiry = new TableExpiry(context, this.#stop.signal);
     this.#wallClockOffsetMs = clock.now() - clock.monotonic();
     this.alerts = new AlertStore(context, this.#stop.signal);
@@ -64,6 +67,7 @@ export class Leadership {
     this.#inBackground('moving dropped databases', () =>
       this.serializeDropWork(() => drainDropped(context)),
     );
+    this.#inBackground('limiting sizes', async () => this.sizeLimits.step());
     this.#inBackground('expiring rows', async () => this.rowExpiry.step());
     this.#inBackground('expiring tables', () => this.#expiry.step(now));
     this.#inBackground('freeing space', () => this.#cleanup.step(now));

@@ -110,6 +110,7 @@ const CASES = {
   setComment: [constant(() => ({ ...supertable, comment: 'c' }))],
   setTtl: [constant(() => ({ db, uid: Uid.child, days: 2, setAt: created }))],
   setTableExpiry: [constant(() => ({ db, isOn: true, setAt: created }))],
+  setSizeCut: [constant(() => ({ db, cut: { keptFromMs: created, graceUntilMs: 0 } }))],
   setSealed: [linear((n) => ({ ...vgroup, uids: childUids(n) }))],
 
   addVgroup: [constant(() => ({ db, vgId: 9000, replicas: [1] }))],

@@ -73,6 +73,8 @@ export class RollupKind implements JobKind {
   }
 
   noteSpent(job: JobState, spentMs: number): void {
+    // A size limit removes no row that the rollup has yet to compute, so a pause lets the database grow.
+    if (job.coverage.hasSizeLimit) return;
     const pauseMs = Math.min(PAUSE_FACTOR * spentMs, PAUSE_MAX_MS);
     // A pause lasts until a poll, which is too long for cheap work.
     if (pauseMs < POLL_MS) return;

@@ -59,6 +59,11 @@ export class SourceCoverage implements Coverage {
     return windowAfter(this.#parts.plan.windows, this.#expiry.cutoff);
   }
 
+  /** Whether the source's database has `max_size`, which waits for this query. */
+  get hasSizeLimit(): boolean {
+    return this.#expiry.hasSizeLimit === true;
+  }
+
   /** The pending ones, as last read. */
   get recalculations(): StreamSource['recalculations'] {
     return this.#source.recalculations;
@@ -111,8 +116,10 @@ export class SourceCoverage implements Coverage {
   }
 
   async confirmWholeFrom(piece: Piece): Promise<number> {
-    // Only hidden rows can have been removed since the last read.
-    if (piece.from < this.#expiry.cutoff) this.#expiry = await this.#feed.expiry();
+    // Without a size limit, only hidden rows can have been removed since the last read.
+    const isHeld = piece.from >= (this.#source.heldFrom ?? Infinity);
+    const mayHaveLost = this.hasSizeLimit ? !isHeld : piece.from < this.#expiry.cutoff;
+    if (mayHaveLost) this.#expiry = await this.#feed.expiry();
     return this.wholeFrom;
   }
 
@@ -155,7 +162,8 @@ export class SourceCoverage implements Coverage {
 
   /**
    * Keeps the rows of the windows from `pending` on, and of those that can still receive late rows,
-   * unless their results would be older than `oldestKept`.
+   * unless their results would be older than `oldestKept`. A size limit must be able to remove the
+   * rows of any window that is computed, so then only the pending ones are kept.
    */
   async hold(pending: number, oldestKept: number): Promise<void> {
     const { plan, planEnvironment } = this.#parts;
@@ -166,7 +174,9 @@ export class SourceCoverage implements Coverage {
     const stepped = (ms: number): number =>
       plan.windows.first(times.fromMs(ms - (ms % HOLD_STEP_MS)));
     const writable = stepped(Math.max(cutoffMs, times.toMs(oldestKept)));
-    const first = Math.min(stepped(times.toMs(pending)), writable);
+    const first = this.hasSizeLimit
+      ? plan.windows.first(pending)
+      : Math.min(stepped(times.toMs(pending)), writable);
     // `increase` and `twa` start from the reading before their window.
     const readsEarlier = plan.looksBack || plan.neighbours !== undefined;
     const heldFrom = readsEarlier ? plan.windows.first(times.add(first, -1)) : first;

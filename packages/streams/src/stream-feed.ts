@@ -58,6 +58,8 @@ export interface Expiry {
   readonly cutoff: number;
   /** Older rows may have been removed. */
   readonly removedBefore: number;
+  /** Whether `max_size` may remove rows that are not hidden. */
+  readonly hasSizeLimit?: boolean;
   /** The same for the states of a recursive rollup's base. */
   readonly base?: Expiry;
 }
@@ -313,5 +315,5 @@ function expiryOf(heads: readonly FeedHead[]): Expiry {
     cutoff = Math.max(cutoff, head.keptFrom!);
     removedBefore = Math.max(removedBefore, head.removedBefore ?? head.keptFrom!);
   }
-  return { cutoff, removedBefore };
+  return { cutoff, removedBefore, hasSizeLimit: heads.some((head) => head.hasSizeLimit === true) };
 }

@@ -19,13 +19,21 @@ export async function measureDiskUsage(
 }
 
 /** Runs `Store.usage` in time slices. */
-export async function measureUsage(
+export function measureUsage(
   current: () => Vnode,
   ownerOf: (tid: number) => number,
 ): Promise<ReadonlyMap<number, Omit<DiskUsage, 'owner'>>> {
+  return measureInSlices(current, current().store.usage(ownerOf));
+}
+
+/** Runs a pass over the current store's files in time slices. */
+export async function measureInSlices<Result>(
+  current: () => Vnode,
+  pass: Generator<void, Result>,
+): Promise<Result> {
   const vnode = current();
   const { store, clock } = vnode;
-  const steps = store.inBackground(store.usage(ownerOf));
+  const steps = store.inBackground(pass);
   try {
     let sliceEnd = clock.monotonic() + SLICE_MS;
     let step = steps.next();

@@ -1,4 +1,4 @@
-import type { Clock } from '@tdnode/common';
+import type { Clock, DbOptions } from '@tdnode/common';
 import type { Replica } from '@tdnode/sync';
 import type { Store } from '@tdnode/tsdb';
 import type { RetainedLog } from './feed/retained-log.ts';
@@ -8,6 +8,9 @@ import type { UndoLog } from './undo/undo-log.ts';
 
 /** How long `tick` does nothing after a disk error. */
 const RETRY_MS = 1000;
+/** Under a size limit, a flush is due when the WAL of unflushed rows exceeds this part of the vnode's share. */
+const LIMITED_WAL_SHARE = 1 / 25;
+const MIN_LIMITED_WAL_BYTES = 256 * 1024;
 
 /**
  * The parts of a vnode that a flush uses. `store` and `metaStore` are replaced when the vnode
@@ -15,6 +18,7 @@ const RETRY_MS = 1000;
  */
 export interface FlushHost {
   readonly clock: Clock;
+  readonly options: DbOptions;
   readonly store: Store;
   readonly metaStore: MetaStore;
   readonly replica: Replica;
@@ -158,7 +162,19 @@ export class Flusher {
     const { store, replica, healer } = this.#host;
     const isForRepair = this.holdsOnlyCopy || replica.needsFlushForDamage || healer.needsFlush;
     const isRequested = store.flushedVersion < this.#requestedVersion;
-    return isForRepair || isRequested || store.wantsFlush() || this.#hasManyChanges;
+    const isFull = store.wantsFlush() || this.#hasManyChanges || this.#hasLargeWal;
+    return isForRepair || isRequested || isFull;
+  }
+
+  /** Rows take several times as much space in the WAL as in segment files. */
+  get #hasLargeWal(): boolean {
+    const { log, store, options } = this.#host;
+    if (options.sizeShare === undefined) return false;
+    const maxBytes = Math.max(MIN_LIMITED_WAL_BYTES, options.sizeShare * LIMITED_WAL_SHARE);
+    const flushed = log.flushedPieces(store.flushedVersion);
+    const unflushedBytes = flushed.reduce((rest, { bytes }) => rest - bytes, log.sizeBytes);
+    // A WAL file may hold flushed records too, which must not cause one flush after another.
+    return unflushedBytes > maxBytes && store.memoryBytes > maxBytes / 4;
   }
 
   /**

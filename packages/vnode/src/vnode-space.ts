@@ -1,6 +1,6 @@
 /** Collects a vnode's part in its disk's account from the owners of its files. */
 import { HOLDINGS_PER_KIND, type Holding, type VnodeSpace } from '@tdnode/contracts';
-import type { DiskAccount } from '@tdnode/common';
+import type { DbOptions, DiskAccount } from '@tdnode/common';
 import type { Replica } from '@tdnode/sync';
 import type { Store } from '@tdnode/tsdb';
 import type { RetainedLog } from './feed/retained-log.ts';
@@ -8,7 +8,14 @@ import type { MetaStore } from './meta/meta-store.ts';
 import type { SegmentSpace } from './segment-space.ts';
 import type { UndoLog } from './undo/undo-log.ts';
 
+/**
+ * The WAL counts towards `max_size` up to these parts of it. It is larger only while a flush, a backup
+ * or a follower is behind, and that must not cost any rows.
+ */
+const COUNTED_SHARES = { wal: 1 / 20, retainedWal: 1 / 10 };
+
 interface Owners {
+  readonly options: DbOptions;
   readonly account: DiskAccount;
   readonly store: Store;
   readonly segmentSpace: SegmentSpace;
@@ -25,6 +32,11 @@ export function spaceOf(vnode: Owners, stats: ReturnType<Store['stats']>): Vnode
   const allWal = log.sizeBytes;
   const flushed = log.flushedPieces(store.flushedVersion);
   const retainedWal = flushed.reduce((sum, { bytes }) => sum + bytes, 0);
+  const { sizeShare = Infinity } = vnode.options;
+  const countedWal =
+    Math.min(allWal - retainedWal, sizeShare * COUNTED_SHARES.wal) +
+    Math.min(retainedWal, sizeShare * COUNTED_SHARES.retainedWal);
+  const rowBytes = segments.liveBytes + segments.expiredBytes;
   const space = {
     disk: account.number,
     live: segments.liveBytes,
@@ -39,6 +51,7 @@ export function spaceOf(vnode: Owners, stats: ReturnType<Store['stats']>): Vnode
     copyBytes: stats.fileBytes + vnode.metaStore.sizeBytes + undo.snapshotBytes + allWal,
     compactionNeeds: Math.ceil(stats.compactionWaitsForBytes),
     snapshotNeeds: vnode.replica.snapshotNeedsBytes,
+    sizeBytes: Math.round(rowBytes + vnode.metaStore.sizeBytes + countedWal),
   };
   if (account.lastShortfall === 0 || !segments.isMeasured) return space;
 

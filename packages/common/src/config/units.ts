@@ -86,6 +86,18 @@ export function formatAmount(amount: number, unit: Unit): string {
   return `${amount} ${unit}${again}`;
 }
 
+/** Prints bytes exactly, in the largest unit that divides them: `150MB`. */
+export function exactSize(bytes: number): string {
+  const [size, name] = SIZES.findLast(([one]) => bytes % one === 0) ?? SIZES[0]!;
+  return `${bytes / size}${name}`;
+}
+
+/** Prints bytes for a message, with three digits: `1.25 GB`. */
+export function roundedSize(bytes: number): string {
+  const [size, name] = SIZES.findLast(([one]) => bytes >= one) ?? SIZES[0]!;
+  return `${Number((bytes / size).toPrecision(3))} ${name}`;
+}
+
 function sizeOf(written: string, scale: Scale): number | undefined {
   const lower = written.toLowerCase();
   return scale.find(([, ...spellings]) =>

@@ -21,10 +21,17 @@ export type DbOptionSyntax =
   /** Seconds or a duration, and KiB. Zero and TDengine's -1 mean no limit. */
   | 'period limit'
   | 'size limit'
+  /** A size with a unit, which is held in bytes. */
+  | 'size'
   | 'precision';
 
 /** The names in `Level` of the feature levels that options need. */
-type Feature = 'vgroupsOption' | 'tableExpiry' | 'duplicateRules' | 'retentionCutoff';
+type Feature =
+  | 'vgroupsOption'
+  | 'tableExpiry'
+  | 'duplicateRules'
+  | 'retentionCutoff'
+  | 'sizeLimits';
 
 /** One row of the table. */
 export interface DbOption {
@@ -65,6 +72,7 @@ export interface DbOption {
 export const INTERNAL_DB_FIELDS = {
   alteredUpdate: 'duplicateRules',
   tracksRemovals: 'retentionCutoff',
+  sizeShare: 'sizeLimits',
 } as const satisfies Partial<Record<keyof DbOptions, Feature>>;
 
 /** In the order of `show databases`. */
@@ -124,7 +132,7 @@ const table = [
     printed: 'in dialect 3',
     column: { name: 'keep0,keep1,keep(D)', type: SqlType.BINARY, bytes: 24, isPublic: true },
     doc: {
-      range: `\`days\`–${KEEP_MAX}`,
+      range: `\`days\`–${KEEP_MAX}; from 1 if \`future\` or \`max_size\` is set`,
       meaning:
         '[retention](../automate/retention.md) in days; older rows are rejected and expire. Of a list such as `30,90,365`, dialect 3 takes the last',
     },
@@ -280,6 +288,20 @@ const table = [
     doc: {
       meaning:
         '[vgroups over which tables are spread evenly](#vgroups); 0 leaves that to [the cluster](../operate/balancing.md)',
+    },
+  },
+  {
+    name: 'max_size',
+    syntax: 'size',
+    field: 'maxSize',
+    default: 0,
+    isAlterable: true,
+    feature: 'sizeLimits',
+    printed: 'if set',
+    doc: {
+      range: '0, or a size such as `20GB`',
+      meaning:
+        '[the size above which the oldest rows are removed](../automate/retention.md#a-size-limit); 0 means no limit',
     },
   },
   {

@@ -44,6 +44,10 @@ export interface DbOptions {
   readonly future?: number;
   /** New tables are spread evenly over this many vgroups. Only the mnode uses it; 0 is stored as an absent field. */
   readonly vgroups?: number;
+  /** `max_size` in bytes: above it, the oldest rows are removed. 0 is stored as an absent field. */
+  readonly maxSize?: number;
+  /** Only in a vnode's configuration: `maxSize` divided by the number of vgroups. It sizes files, and removes nothing. */
+  readonly sizeShare?: number;
   /** Not an option of SQL: since the database's creation, its vnodes have recorded what `keep` removed. */
   readonly tracksRemovals?: boolean;
 }

@@ -10,6 +10,7 @@ import {
   struct,
   structOf,
   trailing,
+  transient,
   tuple,
   u16,
   u32,
@@ -47,6 +48,8 @@ const options = mapped(
     vgroups: since(Level.vgroupsOption, u16),
     alteredUpdate: since(Level.duplicateRules, u8),
     tracksRemovals: since(Level.retentionCutoff, bool),
+    maxSize: since(Level.sizeLimits, f64),
+    sizeShare: transient<number>(),
     future: trailing(u32),
   }),
   ({ precision, ...rest }: DbOptions) => ({
@@ -69,6 +72,15 @@ const fill = struct({
   current: u16,
 });
 export type FillMark = TypeOf<typeof fill>;
+
+/** What `max_size` has decided for a database. Times are in ms since 1970. */
+const sizeCut = struct({
+  /** It has removed no row from this time on; -Infinity if it has removed none. */
+  keptFromMs: f64,
+  /** It removes nothing before this time, so that a mistaken limit can be taken back. */
+  graceUntilMs: f64,
+});
+export type SizeCut = TypeOf<typeof sizeCut>;
 
 /** Child tables of one vgroup, as the payload that its vnodes receive. */
 const childRun = struct({ vgId: u32, payload: createPayload });
@@ -148,6 +160,8 @@ export const databaseRecords = {
   ),
   /** Sets `expire_tables`. `setAt` is the time at which it or `keep` was last set. */
   setTableExpiry: variant(98, { db: string, isOn: bool, setAt: f64 }, { since: Level.tableExpiry }),
+  /** It is committed before the rows are removed. */
+  setSizeCut: variant(166, { db: string, cut: sizeCut }, { since: Level.sizeLimits }),
   /** Sets the `ttl` of a child or normal table, which counts from `setAt`. 0 days remove it. */
   setTtl: variant(
     99,

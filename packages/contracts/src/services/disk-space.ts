@@ -1,5 +1,6 @@
 /** What a dnode reports of its disks' accounts. See docs/internals/disk-space.md. */
-import { count, f64, list, oneOf, optional, struct, type TypeOf } from '@tdnode/codec';
+import { advisory, count, f64, list, oneOf, optional, struct, type TypeOf } from '@tdnode/codec';
+import { Level } from '../levels.ts';
 
 /** A vnode reports at most this many holdings of a kind; beyond that it joins neighbours. */
 export const HOLDINGS_PER_KIND = 256;
@@ -38,6 +39,8 @@ export const vnodeSpace = struct({
   snapshotNeeds: count,
   /** Sent only in a shortage, once the figures are current. */
   holdings: optional(list(holding, HOLDING_KINDS.length * HOLDINGS_PER_KIND)),
+  /** What counts towards its database's `max_size`. */
+  sizeBytes: advisory(Level.sizeLimits, count),
 });
 export type VnodeSpace = TypeOf<typeof vnodeSpace>;
 

@@ -103,6 +103,8 @@ const frameContent = union({
     keptFrom: optional(f64),
     /** For `times`: `keep` has removed no row from this time on. If omitted, `keptFrom` applies. */
     removedBefore: advisory(Level.retentionCutoff, f64),
+    /** For `times`: the database has `max_size`, which also removes rows after `keptFrom`. */
+    hasSizeLimit: advisory(Level.sizeLimits, bool),
     /** To be sent with a read from `next`. */
     history: advisory(Level.feedHistories, feedHistory),
     cause: advisory(Level.feedHistories, missingCause),

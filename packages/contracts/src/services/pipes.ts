@@ -32,6 +32,8 @@ export const pipeEnd = struct({
   keeps: list(struct({ name: string, days: count })),
   /** When each pipe that copies from it was created. */
   pipesCreated: list(f64),
+  /** `max_size` has removed no row from this time on. Absent if it has removed none. */
+  keptFromMs: advisory(Level.sizeLimits, f64),
 });
 export type PipeEnd = TypeOf<typeof pipeEnd>;
 

@@ -1,5 +1,5 @@
 /** Rollups, as a select learns of them with its database. */
-import { advisory, count, f64, list, optional, struct, type TypeOf } from '@tdnode/codec';
+import { advisory, bool, count, f64, list, optional, struct, type TypeOf } from '@tdnode/codec';
 import { COLUMNS_MAX } from '@tdnode/common';
 import { Level } from '../levels.ts';
 import { name, sqlDialect, sqlType } from '../values.ts';
@@ -50,6 +50,8 @@ export const rollupMeta = struct({
   /** The retention in force, of the states and of the source's rows. */
   keepDays: count,
   sourceKeepDays: count,
+  /** Whether `max_size` may have removed rows of the source, however young. */
+  hasSizeLimit: advisory(Level.sizeLimits, bool),
   /** The stored time before which its states came from a dump, without their raw rows. */
   sourceFrom: optional(f64),
   /** `count(*)` comes first. */

@@ -38,6 +38,7 @@ import {
 import { f64Array, tagValue, u32Array, vgId } from '../values.ts';
 import { diskUsage } from './disk-usage.ts';
 import { feedFrame, feedRead } from './feed-read.ts';
+import { oldestRows } from './oldest-rows.ts';
 import { undoPage, undoPosition } from './undo.ts';
 import { vnodeStats } from './vnode-state.ts';
 import { tagsById } from '../records/stream-sources.ts';
@@ -217,9 +218,22 @@ export const vnodeCalls = service('vnode', {
       nowMs: f64,
       graceMs: f64,
       holds: list(rowHold, MAX_UIDS),
+      /** For `max_size`: the rows before this time go too, without a grace period. Rollup states stay. */
+      sizeCutMs: since(Level.sizeLimits, f64),
     }),
     response: nothing,
     isIdempotent: true,
+  }),
+  /**
+   * The times of the oldest rows that take at least `bytes`. It is absent while the vnode cannot tell
+   * what its files still need, as just after a delete.
+   */
+  oldestRows: call({
+    since: Level.sizeLimits,
+    request: struct({ vgId, bytes: f64 }),
+    response: maybe(oldestRows),
+    isIdempotent: true,
+    deadlineMs: 60_000,
   }),
   /** The tid of each table; 0 if the vnode has no such table. */
   tids: call({

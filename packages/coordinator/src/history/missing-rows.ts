@@ -40,10 +40,11 @@ async function warningOf(
   { now, precision, cluster, states }: HistoryReader,
 ): Promise<string | undefined> {
   const times = timeArithmetic(precision);
-  // No `keep` is shorter than a day.
-  if (read.from >= times.fromMs(times.toMs(now) - MS_PER_DAY)) return undefined;
   const { table, vgIds } = read;
   const rollups = read.reaches.map(({ rollup }) => rollup);
+  // No `keep` is shorter than a day, but a size limit may be.
+  const isRecent = read.from >= times.fromMs(times.toMs(now) - MS_PER_DAY);
+  if (isRecent && rollups[0]!.hasSizeLimit !== true) return undefined;
   const removed = await recentRemovals({ rollups, vgIds }, cluster);
   // The vnodes count in the table's own precision.
   const finer = finerTimesOf(table, precision);

@@ -24,6 +24,8 @@ export interface OldRowEnvironment extends RemovalEnvironment {
 
 /** No `keep` is shorter, so newer rows need no look. */
 const YOUNG_DAYS = 1;
+/** A size limit may remove younger rows. Those of the last minute are the bulk of all writes, and get no look. */
+const LIMITED_YOUNG_DAYS = 60_000 / MS_PER_DAY;
 
 /**
  * Tells one write of the rows that no query will count: those older than their supertable's `keep`,
@@ -49,7 +51,8 @@ export class OldRows {
       const limited = limitedSchemas.get(schemaUid);
       if (limited === undefined) return false;
       const { options, rollups } = limited.database;
-      const days = rollups === undefined ? limited.table.keepDays! : YOUNG_DAYS;
+      const youngDays = rollups?.[0]?.hasSizeLimit === true ? LIMITED_YOUNG_DAYS : YOUNG_DAYS;
+      const days = rollups === undefined ? limited.table.keepDays! : youngDays;
       return tsMin < this.#timeAgo(days, options.precision);
     };
     return parts.some(({ payload }) => someSubmitGroup(payload, isOld));

@@ -40,6 +40,7 @@ import {
   restoredTransfer,
   commentRecords,
   schemaRecords,
+  sizeCutRecords,
   stateOf,
   storedIn,
   storedStatements,
@@ -581,6 +582,7 @@ export class DatabaseRestore implements RestorePart {
             { kind: 'putDb', name: db, created, options: this.#options } as const,
             fillRecord(db, { room: point.db.room, current: 0 }),
             ...this.#idRecords(),
+            ...(this.#level >= Level.sizeLimits ? sizeCutRecords(db, point.db) : []),
           ]
         : []),
       ...this.#schemaRecords(),

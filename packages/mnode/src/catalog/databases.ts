@@ -18,7 +18,8 @@ import {
 } from '@tdnode/sql';
 import { vnodeConfig } from '../cluster/cluster-context.ts';
 import { holdersOf, maxReplicas } from '../cluster/view.ts';
-import { commit, stateOf, type Context } from '../context.ts';
+import { commit, requireLevel, stateOf, type Context } from '../context.ts';
+import { graceRecords } from '../expiry/database-size.ts';
 import { expiryChange } from '../expiry/expiry-option.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { emptyFeed } from '../sdb/feed-state.ts';
@@ -84,6 +85,7 @@ export async function alterDatabase(
   const options = change(db.options, maxReplicas(context.cluster));
   const { records, feed } = retentionChange(name, db.feed, statement.options);
   const expiry = expiryChange(context, statement, options.keep[2]);
+  const grace = graceRecords(context, db, options);
   const after = { ...db, options, feed };
   const commands = db.vgroups.map(({ vgId, replicas }) => ({
     kind: 'alter' as const,
@@ -91,7 +93,7 @@ export async function alterDatabase(
   }));
   await commit(
     context,
-    [{ kind: 'putDb', name, created: db.created, options }, ...records, ...expiry],
+    [{ kind: 'putDb', name, created: db.created, options }, ...records, ...expiry, ...grace],
     commands,
   );
   context.cluster.wake();
@@ -107,6 +109,7 @@ function storedOptions(context: Context, statement: CreateDatabase | AlterDataba
     // A new cluster gets its level with the first status report. The caller retries until then.
     const { liveness, self } = context.cluster;
     if (!liveness.of(self).hasReported) throw notReady('the feature level is not known yet');
+    if (name !== 'vgroups') requireLevel(context, Level[feature], name);
     // Older releases accept `vgroups`, so a refusal would break their clients during an upgrade.
     context.logger.warn(
       'MND',

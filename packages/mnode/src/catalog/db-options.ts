@@ -11,6 +11,7 @@ import {
   TaosError,
   findDbOption,
   invalidOperation,
+  readAmount,
   syntaxError,
   traitsOf,
   updateOf,
@@ -162,6 +163,7 @@ function readValue({ syntax, printed }: DbOption, option: Option): DbOptions[key
   if (syntax === 'keep') return readKeep(option);
   if (syntax === 'precision') return readPrecision(option);
   const [literal] = option.values;
+  if (syntax === 'size') return readAmount(literal!.text, 'byte');
   if (literal?.form !== 'integer' || literal.text.startsWith('-'))
     throw syntaxError(`${option.name} takes one integer`, option.start);
   const value = BigInt(literal.text);
@@ -199,12 +201,17 @@ function withoutTiers(keep: DbOptions['keep']): DbOptions['keep'] {
   return first <= second && second <= last ? [last, last, last] : keep;
 }
 
-/** The three `keep` values must be equal, because there is no tiered storage. */
-export function checkKeep({ keep, days }: DbOptions): void {
+/**
+ * The three `keep` values must be equal, because there is no tiered storage. TDengine also refuses a
+ * `keep` below `days`. That rule is waived for a database with options that TDengine lacks, above all
+ * for one that a sender has created: it has `future`, and nobody has chosen its `days`.
+ */
+export function checkKeep({ keep, days, future, maxSize }: DbOptions): void {
   const [keep0, keep1, keep2] = keep;
-  if (keep0 !== keep1 || keep1 !== keep2 || keep0 < days || keep0 > KEEP_MAX) {
+  const least = future === undefined && maxSize === undefined ? days : 1;
+  if (keep0 !== keep1 || keep1 !== keep2 || keep0 < least || keep0 > KEEP_MAX) {
     throw new TaosError(ErrorCode.MND_INVALID_DB_OPTION_KEEP, undefined, {
-      detail: `keep ${keep.join(',')} with days ${days}: expected one number between days and ${KEEP_MAX}`,
+      detail: `keep ${keep.join(',')} with days ${days}: expected one number between ${least === days ? 'days' : least} and ${KEEP_MAX}`,
     });
   }
 }

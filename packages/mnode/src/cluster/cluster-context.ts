@@ -51,19 +51,22 @@ export interface ClusterContext {
 /** Builds the configuration for a vgroup's vnodes. */
 export function vnodeConfig(
   context: Pick<ClusterContext, 'sdb' | 'config'>,
-  db: Pick<DbState, 'name' | 'options' | 'supertables' | 'droppedRollups' | 'feed'>,
+  db: Pick<DbState, 'name' | 'options' | 'supertables' | 'droppedRollups' | 'feed'> &
+    Partial<Pick<DbState, 'vgroups'>>,
   vgId: number,
   replicas: readonly number[],
   supertableKeeps = supertableKeepsOf(db),
 ): VnodeConfig {
   const { dnodes } = context.sdb.state;
-  const feedKeep = feedKeepOf(db.feed, context.config.feedKeep);
+  const { maxSize } = db.options;
+  const sizeShare = maxSize && Math.ceil(maxSize / Math.max(1, db.vgroups?.length ?? 1));
+  const feedKeep = feedKeepOf(db.feed, context.config.feedKeep, sizeShare);
   return {
     ...(supertableKeeps.length === 0 ? {} : { stableKeeps: supertableKeeps }),
     ...(feedKeep === undefined ? {} : { feedKeep }),
     vgId: vgId as VgId,
     db: db.name,
-    options: db.options,
+    options: sizeShare === undefined ? db.options : { ...db.options, sizeShare },
     replicas: replicas.map((dnodeId) => ({
       dnodeId,
       endPoint: dnodes.get(dnodeId)?.endPoint ?? '',

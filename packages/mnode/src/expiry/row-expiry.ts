@@ -8,13 +8,23 @@ import { streamHolds } from '../sdb/stream-sources.ts';
 import { Age } from '../shortage/kept-items.ts';
 
 const INTERVAL_MS = 60_000;
-const SHORTAGE_INTERVAL_MS = 3000;
+const URGENT_INTERVAL_MS = 3000;
+/** A cut is repeated for this long, because continuous queries may hold back a part of it at first. */
+const CUT_LIFE_MS = 60_000;
 
 /** The last orders for one database. */
 interface Round {
   /** Monotonic ms. */
   readonly at: number;
   readonly hash: number;
+}
+
+/** The time before which the limit `maxSize` removes rows. */
+interface OrderedCut {
+  readonly beforeMs: number;
+  readonly maxSize: number | undefined;
+  /** Monotonic ms. */
+  readonly until: number;
 }
 
 /**
@@ -24,6 +34,7 @@ interface Round {
 export class RowExpiry {
   readonly #context: Context;
   readonly #rounds = new WeakMap<DbState, Round>();
+  readonly #sizeCuts = new WeakMap<DbState, OrderedCut>();
 
   constructor(context: Context) {
     this.#context = context;
@@ -38,18 +49,37 @@ export class RowExpiry {
     for (const db of state.dbs.values()) {
       const hash = this.#hashOf(db);
       const last = this.#rounds.get(db);
-      const intervalMs = db.vgroups.some((one) => this.#isUrgent(one))
-        ? SHORTAGE_INTERVAL_MS
-        : INTERVAL_MS;
+      const isUrgent =
+        this.#sizeCutOf(db) !== undefined || db.vgroups.some((one) => this.#isUrgent(one));
+      const intervalMs = isUrgent ? URGENT_INTERVAL_MS : INTERVAL_MS;
       if (last?.hash === hash && at < last.at + intervalMs) continue;
-      this.#rounds.set(db, { at, hash });
-      for (const order of this.#ordersOf(db, hash))
-        context.vnodes.removeExpired(order).catch((error: unknown) => {
-          // The next round repeats the order, and an unavailable vgroup is reported elsewhere.
-          const cause = errorMessageOf(error);
-          context.logger.debug('MND', () => `vgId:${order.vgId}, expired rows stay: ${cause}`);
-        });
+      this.#sendOrders(db, hash);
     }
+  }
+
+  /** For `max_size`: orders the removal of the rows before a time. */
+  cut(db: DbState, beforeMs: number): void {
+    const until = this.#context.clock.monotonic() + CUT_LIFE_MS;
+    this.#sizeCuts.set(db, { beforeMs, maxSize: db.options.maxSize, until });
+    this.#sendOrders(db, this.#hashOf(db));
+  }
+
+  #sizeCutOf(db: DbState): number | undefined {
+    const cut = this.#sizeCuts.get(db);
+    // A cut that was chosen for another limit may remove too much.
+    if (cut === undefined || cut.maxSize !== db.options.maxSize) return undefined;
+    return this.#context.clock.monotonic() < cut.until ? cut.beforeMs : undefined;
+  }
+
+  #sendOrders(db: DbState, hash: number): void {
+    const { clock, logger, vnodes } = this.#context;
+    this.#rounds.set(db, { at: clock.monotonic(), hash });
+    for (const order of this.#ordersOf(db, hash))
+      vnodes.removeExpired(order).catch((error: unknown) => {
+        // The next round repeats the order, and an unavailable vgroup is reported elsewhere.
+        const cause = errorMessageOf(error);
+        logger.debug('MND', () => `vgId:${order.vgId}, expired rows stay: ${cause}`);
+      });
   }
 
   /** `trim database`: orders a removal without a grace period. Rejects unless every vgroup has the order. */
@@ -74,6 +104,8 @@ export class RowExpiry {
   #ordersOf(db: DbState, hash: number): RemovalOrder[] {
     const nowMs = this.#context.clock.now();
     const needs = streamHolds(stateOf(this.#context), db.name);
+    const sizeCutMs = this.#sizeCutOf(db);
+    const bySize = sizeCutMs !== undefined && { sizeCutMs };
     return db.vgroups.map((vgroup) => {
       const vgId = vgroup.vgId as VgId;
       const holds = needs.map(({ reader, uid, from }) => {
@@ -81,7 +113,7 @@ export class RowExpiry {
         return { uid, from, offset };
       });
       const graceMs = this.#hasGrace(vgroup) ? this.#context.config.dropGraceMs : 0;
-      return { vgId, optionsHash: hash, nowMs, graceMs, holds };
+      return { vgId, optionsHash: hash, nowMs, graceMs, holds, ...bySize };
     });
   }
 

@@ -7,6 +7,7 @@ import { pipesOf } from './removals.ts';
 /** Describes a database as the source or target of a pipe. */
 export function endOf(context: Context, db: DbState): PipeEnd {
   const hash = createHash('sha256').update(`${stateOf(context).clusterId} ${db.name}`);
+  const keptFromMs = db.sizeCut?.keptFromMs ?? -Infinity;
   return {
     id: hash.digest().readUIntBE(0, 6) || 1,
     options: db.options,
@@ -14,5 +15,6 @@ export function endOf(context: Context, db: DbState): PipeEnd {
       keep === undefined ? [] : [{ name, days: keep }],
     ),
     pipesCreated: pipesOf(db).map(({ created }) => created),
+    ...(keptFromMs > -Infinity && { keptFromMs }),
   };
 }

@@ -26,7 +26,11 @@ export async function readRemovedBefore(
   const schemaUids = baseUid === undefined ? [sourceUid] : [sourceUid, baseUid];
   const cutoffs = schemaUids.map((uid) => {
     const days = keepDaysOf(db.options, ownKeepOf(db.schemaByUid.get(uid)!));
-    return timeAgo(context, db, days);
+    const cutMs = uid === sourceUid ? db.sizeCut?.keptFromMs : undefined;
+    const cut = Number.isFinite(cutMs)
+      ? timeArithmetic(db.options.precision).fromMs(cutMs!)
+      : -Infinity;
+    return Math.max(timeAgo(context, db, days), cut);
   });
   const read = async (vgId: VgId): Promise<readonly number[]> => {
     const place = findVgroup(stateOf(context), vgId);

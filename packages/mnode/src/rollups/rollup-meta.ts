@@ -26,6 +26,7 @@ export function rollupMetas(db: DbState, level: number): RollupMeta[] {
       dialect: stream.dialect ?? 2,
       keepDays,
       sourceKeepDays: keepDaysOf(db.options, ownKeepOf(source)),
+      ...((db.options.maxSize ?? db.sizeCut) !== undefined && { hasSizeLimit: true }),
       ...(definition.sourceFrom !== undefined && { sourceFrom: definition.sourceFrom }),
       ...(definition.statesFrom !== undefined && { statesFrom: definition.statesFrom }),
       ...(base !== undefined && { base: baseOf(db, base, stream.created) }),

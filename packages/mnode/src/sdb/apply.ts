@@ -164,6 +164,7 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
     if (days === 0) ttls.delete(uid);
     else ttls.set(uid, { days, setAt });
   }),
+  setSizeCut: inDb((db, { cut }) => void (db.sizeCut = cut)),
   setTableExpiry: inDb((db, { isOn, setAt }) => void (db.expirySetAt = isOn ? setAt : undefined)),
   setSealed: inDb((db, { vgId, uids }) => void (vgroupOf(db, vgId).sealed = uids)),
   putTables: operation,

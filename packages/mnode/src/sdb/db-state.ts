@@ -9,6 +9,7 @@ import {
 import type {
   AlertRule,
   Move,
+  SizeCut,
   SupertableKeep,
   StreamState,
   TransferState,
@@ -148,6 +149,8 @@ export interface DbState extends Contents {
   readonly creators: TableCreators;
   /** With `expire_tables 1`, the time at which that or `keep` was last set. */
   expirySetAt: number | undefined;
+  /** It outlasts `max_size`, because it tells pipes and rollups that rows are gone. */
+  sizeCut: SizeCut | undefined;
   /** By the uid of the table that they write. */
   readonly streams: Map<number, StreamState>;
   readonly feed: FeedState;
@@ -195,6 +198,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     comments: new Map(),
     ttls: new Map(),
     expirySetAt: undefined,
+    sizeCut: undefined,
     streams: new Map(),
     feed: emptyFeed(),
     alerts: new Map(),

@@ -30,6 +30,7 @@ export function databaseDefinitions(db: DbState): SdbRecord[] {
     ...[...db.supertables.values()].flatMap((entry) => schemaRecords(name, entry)),
     ...creatorRecords(name, (add) => db.creators.forEach(add)),
     ...expiryRecords(name, db),
+    ...sizeCutRecords(name, db),
     ...[...db.streams.values()].flatMap((stream) => streamRecords(name, stream)),
     ...feedRecords(name, db.feed),
     ...Array.from(db.alerts.values(), (rule) => ({ kind: 'putAlert' as const, db: name, rule })),
@@ -131,6 +132,14 @@ export function expiryRecords(
   { expirySetAt: setAt }: Pick<DbState, 'expirySetAt'>,
 ): RecordOf<'setTableExpiry'>[] {
   return setAt === undefined ? [] : [{ kind: 'setTableExpiry', db, isOn: true, setAt }];
+}
+
+/** Returns the record that recreates what `max_size` has decided, if it has decided anything. */
+export function sizeCutRecords(
+  db: string,
+  { sizeCut: cut }: Pick<DbState, 'sizeCut'>,
+): RecordOf<'setSizeCut'>[] {
+  return cut === undefined ? [] : [{ kind: 'setSizeCut', db, cut }];
 }
 
 /** Returns the records that recreate a vgroup with its change queue. */

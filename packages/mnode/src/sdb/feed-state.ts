@@ -9,6 +9,10 @@ import type {
 } from '@tdnode/contracts';
 import type { CopySets } from './copies.ts';
 
+/** Unless `wal_retention_size` is set, the feed gets this part of a vnode's share of `max_size`. */
+const LIMITED_FEED_SHARE = 1 / 10;
+const MIN_LIMITED_FEED_BYTES = 1024 * 1024;
+
 /** A consumer group in one topic, a continuous query or a pipe. */
 export interface ReaderState {
   /** By vgroup. */
@@ -65,7 +69,9 @@ export function emptyFeed(): FeedState {
 export function feedKeepOf(
   { topics, streams, keep }: FeedState,
   defaults: FeedKeep,
+  sizeShare = Infinity,
 ): FeedKeep | undefined {
   if (topics.size === 0 && streams.size === 0) return undefined;
-  return { ms: keep.ms || defaults.ms, bytes: keep.bytes || defaults.bytes };
+  const withinLimit = Math.max(MIN_LIMITED_FEED_BYTES, Math.ceil(sizeShare * LIMITED_FEED_SHARE));
+  return { ms: keep.ms || defaults.ms, bytes: keep.bytes || Math.min(defaults.bytes, withinLimit) };
 }

@@ -207,6 +207,7 @@ const RULES: { readonly [Kind in SdbRecord['kind']]: Rule<RecordOf<Kind>> } = {
   setCreator: nothing,
   setTtl: nothing,
   setTableExpiry: nothing,
+  setSizeCut: nothing,
   setSealed: nothing,
   setMove: nothing,
   beginVgroup: nothing,

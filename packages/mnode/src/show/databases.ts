@@ -6,6 +6,7 @@ import {
   ErrorCode,
   ROOT_USER,
   TaosError,
+  exactSize,
   mayAccess,
   typeWidth,
   updateOf,
@@ -108,6 +109,7 @@ export function showCreateDatabase(
   );
 }
 
-function clauseOf({ name }: DbOption, value: Cell): string {
+function clauseOf({ name, syntax }: DbOption, value: Cell): string {
+  if (syntax === 'size') return `${name.toUpperCase()} ${exactSize(Number(value))}`;
   return `${name.toUpperCase()} ${typeof value === 'string' ? `'${value}'` : value}`;
 }

@@ -20,6 +20,7 @@ import { showClusterMaintenance, showClusterZones } from './outages.ts';
 import { showPrivileges } from './privileges.ts';
 import { showClusterStreams, showStreams } from './streams.ts';
 import { showTables } from './table-list.ts';
+import { showSizes } from './sizes.ts';
 import { showComments, showSchemaLocks, showSupertables, showTtls, showVgroups } from './tables.ts';
 import { showInflows } from '../inflows/inflow-statements.ts';
 import { showTokens } from './tokens.ts';
@@ -59,6 +60,7 @@ export const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   indexes: showIndexes,
   tsmas: showRollups,
   ttls: showTtls,
+  sizes: (context, _statement, session, { sizeLimits }) => showSizes(context, session, sizeLimits),
   schema_locks: showSchemaLocks,
   vgroups: showVgroups,
   dropped: forUser(showDropped),

@@ -219,6 +219,8 @@ export class FakeVnodes implements VnodeService {
 
   async removeExpired(): Promise<void> {}
 
+  async oldestRows(): Promise<undefined> {}
+
   async expiredTables(): Promise<Float64Array> {
     return new Float64Array(0);
   }

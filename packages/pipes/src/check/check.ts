@@ -3,12 +3,12 @@
  * the pipe's status.
  */
 import type { SourceTable, TableCursor } from '@tdnode/contracts';
-import { sliceBatch } from '@tdnode/query';
 import type { Group } from '@tdnode/coordinator';
-import { digestSpans, timesOf } from '../local/digest.ts';
+import { digestSpans } from '../local/digest.ts';
 import type { Layout } from '../protocol/calls.ts';
 import { tableOfSpan } from '../protocol/tables.ts';
 import { changesOf, differencesOf, type Difference } from '../sender/differences.ts';
+import { withoutExpired } from '../sender/kept-rows.ts';
 import { pagesOf, type Page } from '../sender/pages.ts';
 import type { Pipe } from '../sender/pipe.ts';
 import { groupsOf, listTables } from '../sender/source-tables.ts';
@@ -259,17 +259,4 @@ function isWorse(verdict: Verdict, than: Verdict): boolean {
 
 function detailOf({ table, text }: Finding): string {
   return `${table.name}: ${text}`;
-}
-
-/** Rows expire while a slow check reads a group of tables. */
-function withoutExpired(pipe: Pipe, { layout, spans }: Page): Page {
-  const { from } = pipe.kept(layout.name, 'both');
-  const kept = spans
-    .filter(({ to }) => to >= from)
-    .map((span) => {
-      if (span.from >= from) return span;
-      const first = timesOf(span.batch).findLastIndex((time) => time < from) + 1;
-      return { ...span, from, batch: sliceBatch(span.batch, first, span.batch.rows) };
-    });
-  return { layout, spans: kept };
 }

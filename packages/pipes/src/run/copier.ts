@@ -6,6 +6,7 @@ import type { Group } from '@tdnode/coordinator';
 import { stopsRows, type Conflict, type Layout } from '../protocol/calls.ts';
 import { ALL_TIMES } from '../sender/backlog.ts';
 import { changedRowsOf, changesOf, differencesOf, type Difference } from '../sender/differences.ts';
+import { withoutExpired } from '../sender/kept-rows.ts';
 import { blockOf, pagesOf, spanAround, type Page } from '../sender/pages.ts';
 import type { DefineOptions } from '../sender/pipe.ts';
 import { droppedGroupsOf, fatesOf, groupsOf } from '../sender/source-tables.ts';
@@ -153,8 +154,13 @@ export class Copier {
     }
   }
 
-  async #comparePage({ layout, spans: whole }: Page, remedy: Remedy): Promise<void> {
+  async #comparePage(page: Page, remedy: Remedy): Promise<void> {
     const state = this.#state;
+    // The source's size limit may have removed rows just before they were read. The target keeps those.
+    if (handlesExtraRows(remedy)) await state.pipe.refresh();
+    const { layout, spans: whole } = handlesExtraRows(remedy)
+      ? withoutExpired(state.pipe, page)
+      : page;
     // Narrowed to their rows if possible, since the target may have a far longer history.
     const spans = handlesExtraRows(remedy)
       ? whole

@@ -3,11 +3,12 @@
  * there. A gap, a restore and a repair each start another comparison. See
  * docs/internals/protocols/pipes.md.
  */
-import { Account, MS_PER_DAY, newOwner } from '@tdnode/common';
+import { Account, newOwner } from '@tdnode/common';
 import type { FeedLayout, FeedOffsets, PipeNotes } from '@tdnode/contracts';
 import type { TransferRun } from '@tdnode/streams';
 import { startOffsets, type DataService } from '@tdnode/coordinator';
 import { NO_TIMES } from '../sender/backlog.ts';
+import { outlastedLimit } from '../sender/kept-rows.ts';
 import { Pipe } from '../sender/pipe.ts';
 import {
   FIRST_TABLE,
@@ -187,13 +188,10 @@ class PipeRun {
     );
     if (await isAbandoned(pipe, layout, progress.offsets)) await this.#distrustPast();
     if (restoredVgroups(layout, progress.offsets).length > 0) progress.isBehind = true;
-    const { options, keeps } = pipe.outflow.source;
-    const days = Math.min(
-      options.keep[2],
-      ...keeps.flatMap((one) => (pipe.scope.includes(one.name) ? one.days : [])),
-    );
-    if (pipe.environment.clock.now() - caughtUpAt > days * MS_PER_DAY) {
-      const problem = `the outage has outlasted keep ${days}, so rows may have expired before they were sent; repair pipe accepts the loss`;
+    await pipe.refresh();
+    const limit = outlastedLimit(pipe, caughtUpAt);
+    if (limit !== undefined) {
+      const problem = `the outage has outlasted ${limit}, so rows may have expired before they were sent; repair pipe accepts the loss`;
       state.mark({ table: { name: '' }, state: 'lost', problem });
     }
     await this.#skipFeed(layout);

@@ -97,6 +97,17 @@ export class Link {
     }
   }
 
+  /** Calls `keptFrom`. A target that lacks the call has no size limit. */
+  async readKeptFrom(): Promise<number> {
+    if (this.version !== VERSION_2) return -Infinity;
+    try {
+      return await this.#call(VERSION_2, 'keptFrom', targetCalls.keptFrom, undefined);
+    } catch (error) {
+      if (error instanceof UnknownPath) return -Infinity;
+      throw error;
+    }
+  }
+
   /** Ends the open calls, which then fail. */
   async close(): Promise<void> {
     this.#stop.abort();

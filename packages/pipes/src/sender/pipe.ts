@@ -68,6 +68,8 @@ export class Pipe {
   readonly #names: Pick<Sender, 'prefix' | 'tag'>;
   readonly #targetDb: string;
   #run = 0;
+  /** The time from which the target's `max_size` had removed no row, as of `readStatus`. */
+  #targetKeptFromMs = -Infinity;
   #isMirror = false;
 
   constructor(
@@ -158,6 +160,7 @@ export class Pipe {
       );
     }
     this.status = status;
+    this.#targetKeptFromMs = await this.#link.readKeptFrom();
     await this.refresh();
   }
 
@@ -218,14 +221,15 @@ export class Pipe {
 
   /** The part of a range in which the target, or both ends, keep the rows of a schema. */
   kept(schema: string, by: 'target' | 'both', { from, to } = ALL_TIMES): TimeRange {
-    const { options, keeps } = this.outflow.source;
+    const { options, keeps, keptFromMs = -Infinity } = this.outflow.source;
     const ends =
       by === 'both' ? [this.status, { keepDays: options.keep[2], keeps }] : [this.status];
     const days = ends.map((end) =>
       Math.min(end.keepDays, end.keeps.find(({ name }) => name === schema)?.days ?? Infinity),
     );
-    const oldestMs =
-      this.environment.clock.now() - Math.min(...days) * MS_PER_DAY + EXPIRY_MARGIN_MS;
+    const byKeep = this.environment.clock.now() - Math.min(...days) * MS_PER_DAY + EXPIRY_MARGIN_MS;
+    const bySize = Math.max(this.#targetKeptFromMs, by === 'both' ? keptFromMs : -Infinity);
+    const oldestMs = Math.max(byKeep, bySize);
     return {
       from: Math.max(from, timeArithmetic(options.precision).fromMs(Math.ceil(oldestMs))),
       to,

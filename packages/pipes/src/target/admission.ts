@@ -6,7 +6,14 @@ import type { FastifyRequest } from 'fastify';
 import type { Sender } from '../protocol/calls.ts';
 
 /** The calls that change nothing. */
-const READS: ReadonlySet<string> = new Set(['status', 'digest', 'list', 'describe', 'read']);
+const READS: ReadonlySet<string> = new Set([
+  'status',
+  'digest',
+  'list',
+  'describe',
+  'read',
+  'keptFrom',
+]);
 
 interface ReceivedCall {
   readonly web: FastifyRequest;

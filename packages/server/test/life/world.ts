@@ -2,6 +2,7 @@ import { LocalCluster, type LocalDnode, type Settings } from '@tdnode/testcluste
 import { FastClock, pause } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { withBackups } from '../../../pipes/test/pair.ts';
+import { CappedDatabase } from './capped.ts';
 import type { Rows } from './contents.ts';
 import { LOAD_DB, Load } from './load.ts';
 import { DAY, KEEP_DAYS, Reference, TIME_OF_DAY } from './reference.ts';
@@ -39,6 +40,7 @@ export class World {
   readonly cluster: LocalCluster;
   readonly reference: Reference;
   readonly load: Load;
+  readonly capped = new CappedDatabase();
   readonly requests: Requests = new Requests(this);
   readonly script: string[] = [];
   /** The members of the cluster, running or not. */

@@ -119,6 +119,7 @@ export type ShowWhat =
   | 'privileges'
   | 'queries'
   | 'scores'
+  | 'sizes'
   | 'sources'
   | 'stables'
   | 'statements'

@@ -5,6 +5,7 @@ import { FIRST_KEYWORD, TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseLiteral } from './name.ts';
 import { atDuration, parseDays, parseKeep } from './option-durations.ts';
+import { parseSize } from './option-size.ts';
 import { parseCount, parseLimit, parseTdengine3Option } from './tdengine3-options.ts';
 
 /** The statement that the options belong to. A topic of TDengine 2.1 is a database with partitions. */
@@ -62,6 +63,8 @@ function parseValues(cursor: Cursor, { name, syntax }: DbOption): Literal[] {
       return [parseLimit(cursor, { isPeriod: true })];
     case 'size limit':
       return [parseLimit(cursor, { isPeriod: false })];
+    case 'size':
+      return [parseSize(cursor, name)];
     case 'precision':
       return [cursor.kind === TokenKind.STRING ? parseLiteral(cursor) : cursor.fail('a string')];
   }

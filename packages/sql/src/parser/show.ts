@@ -46,6 +46,7 @@ const unreserved = [
   'jobs',
   'pipes',
   'inflows',
+  'sizes',
   'sources',
   'statements',
   'subscriptions',

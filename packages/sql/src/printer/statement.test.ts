@@ -95,6 +95,8 @@ test.each([
   'alter table t ttl 0',
   'create table a using s tags (1) ttl 7',
   'alter database d expire_tables 1',
+  "alter database d max_size '1536MB'",
+  'show sizes',
   'show d.ttls',
   'show d.schema_locks',
   'show user usage',

@@ -172,7 +172,10 @@ async function furtherOptions(catalog: CatalogReader, db: string): Promise<Datab
   const further = words.slice(words.lastIndexOf('blocks'));
   return DB_OPTIONS.filter(
     ({ name, printed }) => printed === 'if set' && further.includes(name),
-  ).map(({ name }) => [name, Math.ceil(Number(further[further.indexOf(name) + 1]))]);
+  ).map(({ name, syntax }) => {
+    const value = further[further.indexOf(name) + 1]!;
+    return [name, syntax === 'size' ? value : Math.ceil(Number(value))];
+  });
 }
 
 /** The result of `show create`; empty for TDengine, where it adds nothing. */

@@ -8,9 +8,9 @@ const KEEP_MS = 86_400_000;
 /**
  * Creates the trash for the files of expired partitions. They stay in `removed/` for a day of
  * uptime, or less if the disk is short of space, so that an expiry caused by a wrong clock can be
- * undone (docs/operate/recovery.md).
+ * undone (docs/operate/recovery.md). A database with a size limit keeps none, since they would exceed it.
  */
-export function removedFiles(options: StoreOptions): Trash {
+export function removedFiles(options: StoreOptions, hasSizeLimit: () => boolean): Trash {
   const { fs, clock, logger, dir } = options;
   return new Trash({
     fs,
@@ -19,6 +19,6 @@ export function removedFiles(options: StoreOptions): Trash {
     folder: `${dir}/${REMOVED}`,
     keepMs: KEEP_MS,
     // These rows are past `keep` and their grace, so they go before anything else.
-    isSpaceNeeded: () => diskAccountOf(fs, dir).shortfall() > 0,
+    isSpaceNeeded: () => hasSizeLimit() || diskAccountOf(fs, dir).shortfall() > 0,
   });
 }

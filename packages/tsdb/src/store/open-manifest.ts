@@ -20,7 +20,7 @@ export function openManifest(options: StoreOptions): Manifest {
   const names = new Set(manifest.segments.map(({ partition, seq }) => segmentName(partition, seq)));
   if (options.toleratesMissing !== true) checkSegmentsExist(fs, dir, names);
   const partitions = new Set(manifest.segments.map(({ partition }) => partition));
-  const trash = removedFiles(options);
+  const trash = removedFiles(options, () => options.options.sizeShare !== undefined);
   const isRestoring = fs.exists(restoreFolder(dir));
   const dispose = (path: string): void => {
     const name = path.slice(dir.length + 1);

@@ -15,6 +15,8 @@ export const RECHECK_MS = 500;
 const MIB = 1024 ** 2;
 /** A disk with less headroom is small. */
 const FULL_HEADROOM_BYTES = 1024 * MIB;
+/** A size limit removes about this part of the rows at once, and rewrites the file in which they end. */
+const LIMITED_FILE_SHARE = 1 / 20;
 
 /** The parts of the store that `RewriteRoom` uses. */
 export interface RoomHost {
@@ -23,6 +25,8 @@ export interface RoomHost {
   readonly logger: Logger;
   readonly meter: SpaceMeter;
   account(): DiskAccount;
+  /** The vnode's share of its database's `max_size`, or Infinity. */
+  sizeShare(): number;
 }
 
 /** What a failed rewrite has shown about a file. It holds until more of the file is garbage. */
@@ -56,7 +60,9 @@ export class RewriteRoom {
   /** The limit of a merged file. In a shortage, a small disk lends a rewrite about half its headroom. */
   get maxFileBytes(): number {
     const { headroomBytes } = this.#host.account();
-    return headroomBytes > 0 && headroomBytes < FULL_HEADROOM_BYTES ? headroomBytes / 2 : Infinity;
+    const isSmallDisk = headroomBytes > 0 && headroomBytes < FULL_HEADROOM_BYTES;
+    const withinLimit = Math.max(MIB, this.#host.sizeShare() * LIMITED_FILE_SHARE);
+    return Math.min(isSmallDisk ? headroomBytes / 2 : Infinity, withinLimit);
   }
 
   /** Whether the disk is so full that any garbage is worth a rewrite. */

@@ -55,6 +55,7 @@ import { hasSorted } from '../segment/segment-format.ts';
 import type { SegmentFormat, SegmentFormats } from '../segment/segment-types.ts';
 import { blockRowsFor, blockSizes } from '../segment/segment-writer.ts';
 import type { UsageByOwner } from '../usage/file-usage.ts';
+import { OldestRowsFinder, type RowClass, type RowSample } from '../usage/oldest-rows.ts';
 import { SpaceMeter, type SegmentSpace } from '../usage/space-meter.ts';
 import type { TableStates } from '../usage/table-states.ts';
 import { UsageMeter } from '../usage/usage-meter.ts';
@@ -128,6 +129,7 @@ export class Store {
   readonly #background: Background;
   readonly #planner: JobPlanner;
   readonly #usage = new UsageMeter();
+  readonly #oldestRows = new OldestRowsFinder();
   readonly #meter: SpaceMeter;
   readonly #room: RewriteRoom;
   /** See `SegmentSpace.replacedBytes`. */
@@ -184,7 +186,7 @@ export class Store {
     });
     this.#files = FileSet.of(this.#fileEnvironment, manifest, () => true);
     this.time = manifest.time;
-    this.#trash = removedFiles(options);
+    this.#trash = removedFiles(options, () => this.#db.sizeShare !== undefined);
     this.#active = new MemTable(this.#span, this.flushBytes);
     this.#version = manifest.flushedVersion;
     this.#deleteVersion = manifest.deleteVersion ?? manifest.flushedVersion;
@@ -202,7 +204,8 @@ export class Store {
     this.newest = new NewestTimes(this.healer.holes.length > 0 ? Infinity : this.#newestInFiles);
     this.#meter = this.#newMeter();
     const account = (): DiskAccount => diskAccountOf(options.fs, options.dir);
-    this.#room = new RewriteRoom({ ...options, meter: this.#meter, account });
+    const sizeShare = (): number => this.#db.sizeShare ?? Infinity;
+    this.#room = new RewriteRoom({ ...options, meter: this.#meter, account, sizeShare });
     this.#planner = new JobPlanner(this.#plannerHost());
     this.#background = new Background(
       {
@@ -779,6 +782,29 @@ export class Store {
     files.retain();
     try {
       return yield* this.#usage.measure(files.allFiles, this.#memtables(), ownerOf);
+    } finally {
+      this.#releaseFiles(files);
+    }
+  }
+
+  /**
+   * See `OldestRowsFinder.find`. Returns undefined unless the samples agree with `space`, which lags
+   * behind removals. The files are pinned until the generator ends.
+   */
+  *oldestRows(
+    bytes: number,
+    classOf: (tid: number) => RowClass,
+  ): Generator<void, RowSample[] | undefined> {
+    const files = this.#files;
+    files.retain();
+    try {
+      const samples = yield* this.#oldestRows.find(files, bytes, classOf);
+      const isSettled = [files, this.#files].every(
+        (one) =>
+          one.manifest.deleteVersion === files.manifest.deleteVersion &&
+          one.files.length === one.allFiles.length,
+      );
+      return isSettled && this.#meter.isMeasured ? samples : undefined;
     } finally {
       this.#releaseFiles(files);
     }

@@ -181,7 +181,7 @@ export class EngineSpace<Vnode extends SpaceUser> {
   }
 
   #enter(spaces: readonly VnodeSpace[]): void {
-    const sum = (purpose: Exclude<keyof VnodeSpace, 'holdings'>): number =>
+    const sum = (purpose: Exclude<keyof VnodeSpace, 'holdings' | 'sizeBytes'>): number =>
       spaces.reduce((total, space) => total + space[purpose], 0);
     const inSegments = sum('dropped') + sum('moved');
     this.#share.set('unflushed', sum('wal'));

@@ -28,6 +28,7 @@ import type { RunFragment } from '@tdnode/query';
 import { OpenFiles, PageCache } from '@tdnode/tsdb';
 import type { MetaLoader } from '../meta/meta-loader.ts';
 import { measureDiskUsage } from '../disk-usage.ts';
+import { findOldestRows } from '../retention/oldest-rows.ts';
 import { findSeries } from '../find-series.ts';
 import { advanceFlush } from '../flush-request.ts';
 import { shareScrubBytes } from '../heal/scrub.ts';
@@ -276,6 +277,8 @@ export class Engine {
         this.#withLease(query.vgId, ({ tagHistory }) => tagHistory.hasLeft(query)),
       diskUsage: ({ vgId, lastSplit }) =>
         this.#withLease(vgId, () => measureDiskUsage(() => this.#leaderVnode(vgId), lastSplit)),
+      oldestRows: ({ vgId, bytes }) =>
+        this.#withLease(vgId, () => findOldestRows(() => this.#leaderVnode(vgId), bytes)),
       tableLoads: ({ vgId, uids }) =>
         this.#withLease(vgId, () => measureTableLoads(() => this.#leaderVnode(vgId), uids)),
       stats: ({ vgId }) => this.#wokenVnode(vgId).stats(),

@@ -87,7 +87,10 @@ function beginOf({ log, meta }: Vnode, request: FeedRequest): number {
 /** Encodes the header of a response that leads to `next`. */
 function advance(
   { vnode, bounds, from, history: given }: Read,
-  members: Pick<FeedHead, 'next' | 'spans' | 'keptFrom' | 'removedBefore' | 'events'>,
+  members: Pick<
+    FeedHead,
+    'next' | 'spans' | 'keptFrom' | 'removedBefore' | 'hasSizeLimit' | 'events'
+  >,
   skipped: FeedHistory['skipped'] = [],
 ): Uint8Array {
   const { next } = members;

@@ -30,7 +30,8 @@ export interface TimesRead extends Pick<
   readonly schemaUid: number;
 }
 
-type Times = Required<Pick<FeedHead, 'next' | 'spans' | 'events' | 'keptFrom' | 'removedBefore'>>;
+type Times = Required<Pick<FeedHead, 'next' | 'spans' | 'events' | 'keptFrom' | 'removedBefore'>> &
+  Pick<FeedHead, 'hasSizeLimit'>;
 
 /**
  * Returns the times of the rows that were written, erased, undropped or restored, and the events.
@@ -70,7 +71,8 @@ export function* readTimes(vnode: Vnode, request: TimesRead): Generator<undefine
   spans = joinSpans([...spans, ...(yield* spansOfTables(vnode, tids))], precision);
   const keptFrom = Math.max(Number.MIN_SAFE_INTEGER, vnode.retention.keptFrom(schemaUid));
   const removedBefore = Math.max(Number.MIN_SAFE_INTEGER, vnode.retention.removedBefore(schemaUid));
-  return { next, spans, events, keptFrom, removedBefore };
+  const limit = vnode.options.maxSize !== undefined && { hasSizeLimit: true };
+  return { next, spans, events, keptFrom, removedBefore, ...limit };
 }
 
 /** The event as this reader gets it, if it does. */

@@ -1,4 +1,4 @@
-import { MS_PER_DAY, errorMessageOf, nextTime } from '@tdnode/common';
+import { MS_PER_DAY, errorMessageOf, isStateTableName, nextTime } from '@tdnode/common';
 import {
   encodeChanges,
   optionsHash,
@@ -13,16 +13,17 @@ import { OwnOrders } from './own-orders.ts';
 import { forgetRemoved, planRemoval, type RemovalLimit, type RemovalPlan } from './plan-removal.ts';
 import type { Retention, RetentionHost } from './retention.ts';
 import { RowSurvey, type SurveyScope, type SurveyedPart } from './row-survey.ts';
+import { SizeCuts } from './size-cuts.ts';
 
 /** The holds of an older order may be outdated, and the next one is due. */
 const ORDER_LIFE_MS = 60_000;
 /** The pause before an order that could not be carried out is tried again. */
 const RETRY_MS = 1000;
 /**
- * A supertable with a shorter `keep` than its database's does not wait for the end of a partition.
+ * A `keep` that is shorter than the database's, or than a partition, does not wait for the end of a partition.
  * Its rows are deleted at intervals of this fraction of that `keep`, which makes deletes few and large.
  */
-const SUPERTABLE_SLACK = 1 / 24;
+const SHORT_KEEP_SLACK = 1 / 24;
 
 interface RemoverHost extends RetentionHost {
   readonly retention: Retention;
@@ -34,6 +35,7 @@ export class Remover {
   readonly #vnode: RemoverHost;
   readonly #span: PartitionSpan;
   readonly #ownOrders: OwnOrders;
+  readonly #sizeCuts = new SizeCuts();
   #survey = new RowSurvey();
   /** The order that has yet to be carried out. Its times are monotonic. */
   #pending: { readonly order: RemovalOrder; readonly until: number; tryAt: number } | undefined;
@@ -57,6 +59,7 @@ export class Remover {
     this.#pass?.close();
     this.#pass = undefined;
     this.#survey = new RowSurvey();
+    this.#sizeCuts.clear();
     this.#ownOrders.makeDue();
   }
 
@@ -103,10 +106,15 @@ export class Remover {
 
   *#run(): Generator<undefined, void> {
     const { meta, retention } = this.#vnode;
-    const scope = this.#scope();
+    const surveyedCut = this.#sizeCutOf(this.#pending?.order);
+    const scope = this.#scope(surveyedCut);
     const parts = yield* this.#survey.run(this.#vnode, scope);
     const order = this.#validOrder();
     if (order === undefined) return;
+    // A newer order may have arrived during the survey.
+    const sizeCut = Math.min(surveyedCut, this.#sizeCutOf(order));
+    if (sizeCut === -Infinity) this.#sizeCuts.clear();
+    else this.#sizeCuts.note(sizeCut, this.#vnode.appliedVersion, order.holds);
     const expiries = new Map<number, SchemaExpiry>();
     const limits = new Map<number, RemovalLimit>();
     for (const [uid, oldest] of oldestBySchema(parts)) {
@@ -114,7 +122,12 @@ export class Remover {
       if (schema === undefined) continue;
       const expiry = this.#expiryOf(schema, oldest);
       expiries.set(uid, expiry);
-      limits.set(uid, this.#limitOf(uid, expiry, order, parts));
+      const byKeep = this.#limitOf(uid, expiry, order, parts);
+      const isSpared = sizeCut === -Infinity || isStateTableName(schema.name);
+      const bySize = isSpared
+        ? -Infinity
+        : this.#sizeCuts.allowed(uid, sizeCut, order.holds, parts);
+      limits.set(uid, bySize > byKeep.before ? { before: bySize, overdueBefore: bySize } : byKeep);
     }
     const plan = planRemoval(parts, limits, this.#span, scope.database);
     const deletes = this.#deletesOf(plan);
@@ -129,11 +142,18 @@ export class Remover {
     this.#pending = undefined;
   }
 
-  #scope(): SurveyScope {
+  /** The stored time before which `max_size` wants rows removed, or -Infinity. */
+  #sizeCutOf(order: RemovalOrder | undefined): number {
+    const { retention } = this.#vnode;
+    return retention.timeAt(Math.min(order?.sizeCutMs ?? -Infinity, retention.nowMs));
+  }
+
+  #scope(sizeCut: number): SurveyScope {
     const { config, options, retention } = this.#vnode;
     const shorter = (config.stableKeeps ?? []).filter(({ days }) => days < options.keep[2]);
+    const keptFrom = retention.timeAt(retention.nowMs - options.keep[2] * MS_PER_DAY);
     return {
-      database: retention.timeAt(retention.nowMs - options.keep[2] * MS_PER_DAY),
+      database: Math.max(keptFrom, sizeCut),
       shorter: new Map(shorter.map(({ uid }) => [uid, retention.keptFrom(uid)])),
     };
   }
@@ -162,7 +182,8 @@ export class Remover {
       return { before: -Infinity, overdueBefore: -Infinity };
     const days = retention.keepDays(uid);
     const beforeMs = hiddenAtMs - days * MS_PER_DAY;
-    const slackMs = days < options.keep[2] ? days * MS_PER_DAY * SUPERTABLE_SLACK : Infinity;
+    const isShort = days < options.keep[2] || days < options.days;
+    const slackMs = isShort ? days * MS_PER_DAY * SHORT_KEEP_SLACK : Infinity;
     let before = retention.timeAt(beforeMs);
     let lastUnread = -Infinity;
     for (const hold of order.holds) {

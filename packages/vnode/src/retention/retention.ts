@@ -162,9 +162,10 @@ export class Retention {
     applyRetention(this.#vnode, version, record);
     if (partitions.length === 0 || version <= store.flushedVersion) return;
     const day = new Date(time.timeMs).toISOString().slice(0, 10);
+    const limit = options.maxSize === undefined ? '' : ' or max_size allows';
     logger.info(
       'VND',
-      `vgId:${config.vgId}, partitions ${partitions.join(', ')} are older than keep ${options.keep[2]} on ${day}: moving their files to removed/`,
+      `vgId:${config.vgId}, partitions ${partitions.join(', ')} are older than keep ${options.keep[2]}${limit} on ${day}: moving their files to removed/`,
     );
   }
 

@@ -67,6 +67,7 @@ export const UPKEEP = {
       await world.run(`compact vnodes in (${Number(vgId)})`);
     },
   },
+  overfill: { weight: 2, play: (world, dice) => world.capped.overfill(world, dice) },
   trim: statement('trim database d'),
   check: {
     weight: 1,

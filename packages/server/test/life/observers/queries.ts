@@ -65,6 +65,7 @@ export const QUERIES = {
     },
   },
   load: { lags: false, open: (world) => () => world.load.check() },
+  sizeLimit: { lags: true, open: (world) => () => world.capped.check(world) },
   /** No bytes are negative, no work keeps a reservation, and only listed changes keep earlier rows. */
   diskAccounts: {
     lags: true,
