@@ -3,6 +3,9 @@ import type { SqlType, StrVector, TagValue, Vector } from '@tdnode/common';
 
 /** A string up to this length is copied in a loop, which costs less than a view of it. */
 const SHORT_BYTES = 32;
+/** A column of strings begins with the smaller of these sizes, and grows. */
+const FIRST_BYTES = 1024;
+const FIRST_BYTES_PER_ROW = 16;
 
 const MIN_I64 = -(2n ** 63n);
 
@@ -163,11 +166,12 @@ export class ColumnBuilder {
 class StringPart {
   readonly #offsets: Uint32Array;
   readonly #nulls: Uint8Array;
-  #bytes: Uint8Array = new Uint8Array(1024);
+  #bytes: Uint8Array;
   #nullCount = 0;
   length = 0;
 
   constructor(capacity: number) {
+    this.#bytes = new Uint8Array(Math.min(FIRST_BYTES, capacity * FIRST_BYTES_PER_ROW));
     this.#offsets = new Uint32Array(capacity + 1);
     this.#nulls = new Uint8Array((capacity + 7) >> 3);
   }

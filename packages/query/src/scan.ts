@@ -118,6 +118,8 @@ export interface TableSets {
  * like the ticks.
  */
 export interface Scan {
+  /** At least the number of all its rows, and at least 1. Only a scan of few rows need say it. */
+  readonly maxRows?: number;
   /** The table with this uid, or undefined if this vnode does not have it. */
   table(uid: number): ScanTable | undefined;
   /**

@@ -68,9 +68,10 @@ export class Projector {
   /** The most rows to append at a time, which is less for tables with long tags. */
   #textRows = TEXT_ROWS.value;
 
-  constructor(outputs: readonly RowOutput[], columns: readonly ScanColumn[]) {
+  /** With `maxRows`, a result that is known to be small takes no memory for a whole batch. */
+  constructor(outputs: readonly RowOutput[], columns: readonly ScanColumn[], maxRows = Infinity) {
     this.#outputs = outputs;
-    const rows = batchRows(outputs.length, constantBytes(outputs));
+    const rows = Math.min(batchRows(outputs.length, constantBytes(outputs)), maxRows);
     this.#capacity = rows;
     const types = outputs.map((output) => outputType(output, columns));
     this.#types = types;

@@ -1,5 +1,10 @@
 import { CHUNK_VALUES, borrowVector, returnVector } from '@tdnode/kernels';
 
+/** Blocks of usual sizes need one allocation. */
+const USUAL_CAPACITY = 4096;
+/** V8 keeps so many doubles on its heap, which is far cheaper than a buffer. */
+const SMALL_CAPACITY = 8;
+
 /**
  * Reusable memory for one decoded column. A vector is valid until the next decode into the same
  * scratch, so a cursor keeps one scratch per column.
@@ -19,6 +24,7 @@ export class ColumnScratch {
   #borrowed: Float64Array | undefined;
   #usedBytes = 0;
   #usedValueBytes = 0;
+  #leastCapacity = USUAL_CAPACITY;
   readonly #onGrowth: ((bytes: number) => void) | undefined;
   readonly #mayBorrow: boolean;
 
@@ -28,44 +34,51 @@ export class ColumnScratch {
     this.#mayBorrow = mayBorrow;
   }
 
+  /** A scratch for the blocks of a reader that has only `rows` rows in all. */
+  static forRows(rows: number): ColumnScratch {
+    const scratch = new ColumnScratch();
+    if (rows < USUAL_CAPACITY) scratch.#leastCapacity = SMALL_CAPACITY;
+    return scratch;
+  }
+
   /** At least `rows` doubles. */
   f64(rows: number): Float64Array {
     this.#use(rows * 8);
     if (this.#f64.length >= rows) return this.#f64;
     const borrowed = this.#mayBorrow && rows <= CHUNK_VALUES ? borrowVector() : undefined;
     this.#borrowed ??= borrowed;
-    return (this.#f64 = borrowed ?? new Float64Array(rounded(rows)));
+    return (this.#f64 = borrowed ?? new Float64Array(this.#rounded(rows)));
   }
 
   /** At least `rows` 64-bit integers. */
   i64(rows: number): BigInt64Array {
     this.#use(rows * 8);
-    if (this.#i64.length < rows) this.#i64 = new BigInt64Array(rounded(rows));
+    if (this.#i64.length < rows) this.#i64 = new BigInt64Array(this.#rounded(rows));
     return this.#i64;
   }
 
   /** Working memory of the decoders. */
   i32(rows: number): Int32Array<ArrayBuffer> {
-    if (this.#i32.length < rows) this.#i32 = new Int32Array(rounded(rows));
+    if (this.#i32.length < rows) this.#i32 = new Int32Array(this.#rounded(rows));
     return this.#i32;
   }
 
   /** A second working array, for the high 32 bits of values. */
   i32High(rows: number): Int32Array<ArrayBuffer> {
-    if (this.#i32High.length < rows) this.#i32High = new Int32Array(rounded(rows));
+    if (this.#i32High.length < rows) this.#i32High = new Int32Array(this.#rounded(rows));
     return this.#i32High;
   }
 
   /** At least `rows` dictionary codes, which outlast a decode of the same column. */
   codes(rows: number): Int32Array {
-    if (this.#codes.length < rows) this.#codes = new Int32Array(rounded(rows));
+    if (this.#codes.length < rows) this.#codes = new Int32Array(this.#rounded(rows));
     return this.#codes;
   }
 
   /** At least `count` + 1 offsets of a dictionary's values, which outlast a decode like its codes. */
   valueOffsets(count: number): Uint32Array {
     if (this.#valueOffsets.length <= count)
-      this.#valueOffsets = new Uint32Array(rounded(count + 1));
+      this.#valueOffsets = new Uint32Array(this.#rounded(count + 1));
     return this.#valueOffsets;
   }
 
@@ -75,26 +88,26 @@ export class ColumnScratch {
       this.#onGrowth?.(size - this.#usedValueBytes);
       this.#usedValueBytes = size;
     }
-    if (this.#valueBytes.length < size) this.#valueBytes = new Uint8Array(rounded(size));
+    if (this.#valueBytes.length < size) this.#valueBytes = new Uint8Array(this.#rounded(size));
     return this.#valueBytes;
   }
 
   /** At least `rows` + 1 offsets. */
   offsets(rows: number): Uint32Array {
-    if (this.#offsets.length <= rows) this.#offsets = new Uint32Array(rounded(rows + 1));
+    if (this.#offsets.length <= rows) this.#offsets = new Uint32Array(this.#rounded(rows + 1));
     return this.#offsets;
   }
 
   /** At least `size` bytes. */
   bytes(size: number): Uint8Array {
     this.#use(size);
-    if (this.#bytes.length < size) this.#bytes = new Uint8Array(rounded(size));
+    if (this.#bytes.length < size) this.#bytes = new Uint8Array(this.#rounded(size));
     return this.#bytes;
   }
 
   /** At least `size` bytes for a null bitmap. */
   nulls(size: number): Uint8Array {
-    if (this.#nulls.length < size) this.#nulls = new Uint8Array(rounded(size));
+    if (this.#nulls.length < size) this.#nulls = new Uint8Array(this.#rounded(size));
     return this.#nulls;
   }
 
@@ -110,13 +123,11 @@ export class ColumnScratch {
     this.#onGrowth?.(bytes - this.#usedBytes);
     this.#usedBytes = bytes;
   }
-}
 
-/**
- * Rounds up to a power of two, at least 4096, so that blocks of usual sizes need one allocation.
- */
-function rounded(size: number): number {
-  let capacity = 4096;
-  while (capacity < size) capacity *= 2;
-  return capacity;
+  /** Rounds up by doubling. */
+  #rounded(size: number): number {
+    let capacity = this.#leastCapacity;
+    while (capacity < size) capacity *= 2;
+    return capacity;
+  }
 }

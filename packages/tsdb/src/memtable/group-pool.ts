@@ -60,8 +60,8 @@ export class GroupPool {
    * Per group: buffer, layout, rows and first column. They are interleaved because scans of small
    * groups read all four.
    */
-  #records = new Int32Array(64 * RECORD);
-  #columnAt = new Uint32Array(256);
+  #records = new Int32Array(4 * RECORD);
+  #columnAt = new Uint32Array(16);
   #lastLayoutId = 0;
   #groups = 0;
   #columns = 0;

@@ -11,6 +11,8 @@ import { grownInt32 } from './grow.ts';
 import type { RunRange } from './run-list.ts';
 
 const END = -1;
+/** V8 keeps arrays of this size on its heap, which is far cheaper. A write may have hundreds of schemas. */
+const FIRST_RUNS = 16;
 
 /**
  * Rows of one table that ascend in time. The block and its vectors are valid until the cursor's
@@ -42,10 +44,12 @@ export class WrittenRows {
   readonly uids: number[] = [];
   readonly pool = new GroupPool();
   readonly firstRun: number[] = [];
-  group = new Int32Array(256);
-  from = new Int32Array(256);
-  to = new Int32Array(256);
-  nextRun = new Int32Array(256);
+  /** The number of rows. */
+  count = 0;
+  group = new Int32Array(FIRST_RUNS);
+  from = new Int32Array(FIRST_RUNS);
+  to = new Int32Array(FIRST_RUNS);
+  nextRun = new Int32Array(FIRST_RUNS);
   readonly #lastRun: number[] = [];
   readonly #tables = new Map<number, number>();
   #runs = 0;
@@ -55,6 +59,7 @@ export class WrittenRows {
     const id = this.pool.add(group);
     const { uids, rowFrom } = group;
     this.#reserve(this.#runs + uids.length);
+    this.count += rowFrom[uids.length]!;
     for (let i = 0; i < uids.length; i++) {
       const run = this.#runs++;
       this.group[run] = id;
@@ -112,7 +117,9 @@ class Cursor implements WrittenCursor, WrittenBlock, RunRange {
   constructor(source: WrittenRows, columns: readonly GatherColumn[]) {
     this.#source = source;
     this.#columns = columns;
-    this.#scratch = Array.from({ length: columns.length + 1 }, () => new ColumnScratch());
+    this.#scratch = Array.from({ length: columns.length + 1 }, () =>
+      ColumnScratch.forRows(source.count),
+    );
     this.#vectors = columns.map(() => undefined);
   }
 

@@ -643,7 +643,9 @@ export class Engine {
         const restart = message.method === 'digest' ? undefined : open;
         const { loads } = this.#services.place.fs;
         const prefetcher = loads && new Prefetcher(loads, 'query');
-        this.#runner.start({ id: stream, vgId, name, account, gate, restart, prefetcher }, open());
+        const hasTinyBatches = message.method === 'feed';
+        const head = { id: stream, vgId, name, account, gate, restart, prefetcher, hasTinyBatches };
+        this.#runner.start(head, open());
         this.#schedule();
       } catch (error) {
         refuse(error);

@@ -60,7 +60,9 @@ export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array>
     const batch = this.#batches.shift();
     if (batch !== undefined) {
       // Credit for half the window saves messages, and the engine never stalls for a fast reader.
-      if (++this.#taken >= STREAM_CREDIT / 2 || this.#isAwaited) this.#giveCredit();
+      // A reader of many tiny batches waits until it has few left.
+      const isDue = ++this.#taken >= STREAM_CREDIT / 2 && this.#batches.length < STREAM_CREDIT;
+      if (isDue || this.#isAwaited) this.#giveCredit();
       return Promise.resolve({ done: false, value: batch });
     }
     if (this.#isAwaited && this.#isEnded) this.cancel();

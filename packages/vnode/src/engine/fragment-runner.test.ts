@@ -84,6 +84,21 @@ test('a fragment without credit does not run until its reader grants more', () =
   expect(world.runner.isRunnable).toBe(false);
 });
 
+test.each([
+  [8, 1024],
+  [1024, 64],
+  [32 * 1024, 8],
+])('a read of the feed runs ahead by a page: in batches of %d bytes, by %d', (bytes, batches) => {
+  const world = new World();
+  const endless = function* (): RunningFragment {
+    for (;;) yield new Uint8Array(bytes);
+  };
+  const account = new Account(world.pool, newQueryOwner('root'));
+  world.runner.start({ id: 1, vgId: 2, name: '', account, hasTinyBatches: true }, endless());
+  world.pump(1);
+  expect([world.batches, world.runner.isRunnable]).toEqual([batches, false]);
+});
+
 test('users share the time equally, however many fragments each has', () => {
   const world = new World();
   for (let id = 1; id <= 50; id++) world.start(id, 1000, 'eve');

@@ -34,6 +34,8 @@ const ASYNC_SLICE_MS = 1;
 const LONG_RUNNING_SLICES = 16;
 /** A fragment does not run ahead of its reader by more than this, besides one batch. */
 const AHEAD_BYTES = 2 * 1024 * 1024;
+/** Replaces `STREAM_CREDIT` for a stream of tiny batches, while those that are unread take less than a page. */
+const TINY_BATCH_CREDIT = 1024;
 /** Copies of a batch that exist at once: in the builders, which double, and with the reader. */
 const BATCH_COPIES = 3;
 
@@ -50,6 +52,8 @@ export interface StreamHead {
   readonly gate?: ((send: () => void, fail: (error: unknown) => void) => void) | undefined;
   /** Creates the fragment anew. With it, a fragment that has just begun holds nothing while it waits. */
   readonly restart?: (() => RunningFragment) | undefined;
+  /** Whether it is a read of the change feed, which has two batches for each supertable of a write. */
+  readonly hasTinyBatches?: boolean;
   /** Closed when the stream ends. If omitted, the fragment's reads block the thread. */
   readonly prefetcher?: Prefetcher | undefined;
 }
@@ -82,9 +86,13 @@ class Stream {
 
   /** Whether the fragment may produce another batch. It runs ahead only on spare memory. */
   get mayRun(): boolean {
+    if (this.#unreadBytes < PAGE_BYTES) return this.#unread.length < this.#smallCredit;
     if (this.#unread.length >= STREAM_CREDIT) return false;
-    if (this.#unreadBytes < PAGE_BYTES) return true;
     return this.#unreadBytes < AHEAD_BYTES && this.head.account.hasSpareMemory;
+  }
+
+  get #smallCredit(): number {
+    return this.head.hasTinyBatches === true ? TINY_BATCH_CREDIT : STREAM_CREDIT;
   }
 
   get hasUnreadPages(): boolean {

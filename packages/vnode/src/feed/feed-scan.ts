@@ -74,6 +74,10 @@ export class FeedScan implements Scan {
     this.#rows = rows;
   }
 
+  get maxRows(): number {
+    return Math.max(1, this.#rows.count);
+  }
+
   table(uid: number): ScanTable | undefined {
     const position = this.#rows.uids.indexOf(uid);
     return position < 0 ? undefined : this.#tableAt(position);

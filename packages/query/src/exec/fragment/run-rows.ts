@@ -34,7 +34,7 @@ export function* runRows(
   const descending = fragment.descending && fragment.order !== 'name';
   const run: Run = {
     fragment,
-    projector: new Projector(fragment.outputs, fragment.scan.columns),
+    projector: new Projector(fragment.outputs, fragment.scan.columns, scan.maxRows),
     slice: new Slice(),
     finder: new BlockRowsFinder(fragment.scan),
     spec: { colIds: columns.map(({ colId }) => colId), columns, from, to, descending },
