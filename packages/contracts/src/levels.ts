@@ -297,6 +297,8 @@ export const Level = {
   wideTags: 40,
   /** Vnodes compute `histogram_quantile`. */
   bucketQuantiles: 40,
+  /** The database option `max_size`. */
+  sizeLimits: 40,
 } as const;
 
 /** The highest level that this build supports. */

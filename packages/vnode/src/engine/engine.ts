@@ -28,6 +28,7 @@ import type { RunFragment } from '@tdnode/query';
 import { OpenFiles, PageCache } from '@tdnode/tsdb';
 import type { MetaLoader } from '../meta/meta-loader.ts';
 import { measureDiskUsage } from '../disk-usage.ts';
+import { findOldestRows } from '../retention/oldest-rows.ts';
 import { findSeries } from '../find-series.ts';
 import { advanceFlush } from '../flush-request.ts';
 import { shareScrubBytes } from '../heal/scrub.ts';
@@ -276,6 +277,8 @@ export class Engine {
         this.#withLease(query.vgId, ({ tagHistory }) => tagHistory.hasLeft(query)),
       diskUsage: ({ vgId, lastSplit }) =>
         this.#withLease(vgId, () => measureDiskUsage(() => this.#leaderVnode(vgId), lastSplit)),
+      oldestRows: ({ vgId, bytes }) =>
+        this.#withLease(vgId, () => findOldestRows(() => this.#leaderVnode(vgId), bytes)),
       tableLoads: ({ vgId, uids }) =>
         this.#withLease(vgId, () => measureTableLoads(() => this.#leaderVnode(vgId), uids)),
       stats: ({ vgId }) => this.#wokenVnode(vgId).stats(),
@@ -640,7 +643,9 @@ export class Engine {
         const restart = message.method === 'digest' ? undefined : open;
         const { loads } = this.#services.place.fs;
         const prefetcher = loads && new Prefetcher(loads, 'query');
-        this.#runner.start({ id: stream, vgId, name, account, gate, restart, prefetcher }, open());
+        const hasTinyBatches = message.method === 'feed';
+        const head = { id: stream, vgId, name, account, gate, restart, prefetcher, hasTinyBatches };
+        this.#runner.start(head, open());
         this.#schedule();
       } catch (error) {
         refuse(error);
