@@ -57,7 +57,7 @@ export async function startPrometheus(): Promise<Prometheus> {
     async stop() {
       child.kill('SIGKILL');
       await exited;
-      await ports.release();
+      ports.release();
       rmSync(folder, { recursive: true });
     },
   };

@@ -36,7 +36,7 @@ function filesWith(pattern) {
 /** By the origin of their text. Any file may read a stored statement with `parseStored`. */
 const PARSING = {
   client: [
-    'coordinator/statements/dialect-trial',
+    'coordinator/statements/trial',
     'coordinator/statements/statement-runner',
     'mqtt/preview',
     'postgres/insert/parse-insert',

@@ -65,7 +65,8 @@ test.each([
   {
     rule: 'leave memory and latency to scripts/bench/limits.mjs',
     banned: /\bVm(?:RSS|HWM)\b|\bmemoryUsage\b|_seconds_bucket/u,
-    allowed: endToEnd('monitoring/prometheus-rules.test'), // its latencies are made up, not measured
+    // Their latencies are made up, not measured.
+    allowed: endToEnd('monitoring/prometheus-rules.test', 'monitoring/promql-page.test'),
   },
 ])('tests of servers $rule', ({ banned, allowed }) => {
   const found = files.filter(({ code }) => banned.test(code)).map(({ name }) => name);
