@@ -312,7 +312,7 @@ test('a cancelled reading closes its file, and stops', () => {
 
 test('a snapshot that was damaged after its transfer does not replace the checkpoint', () => {
   const { bench, prepared, runTasks } = receivingLargeSnapshot(undefined, (fs, [pages]) =>
-    fs.damage(pages.path, (bytes) => bytes.with(-9, bytes.at(-9) ^ 1)),
+    fs.damage(pages.path, (bytes) => bytes.with(900_000, bytes[900_000] ^ 1)),
   );
   runTasks();
   expect(() => prepared.install()).toThrow(CorruptionError);

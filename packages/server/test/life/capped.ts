@@ -2,8 +2,9 @@
 import { Level } from '@tdnode/contracts';
 import { expectEqualReplicas, type Dice } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import { DAY, HOUR } from './reference.ts';
-import type { World } from './world.ts';
+import type { Rows } from './contents.ts';
+import { DAY, HOUR, type Reference } from './reference.ts';
+import type { Requests } from './requests.ts';
 
 const MAX_BYTES = 96 * 1024;
 const TABLES = 3;
@@ -12,13 +13,24 @@ const HOURS_PER_FILLING = 32;
 const PAD_BYTES = 1024;
 const HISTORY_DAYS = 100;
 
+/** The part of a `World` that it needs. */
+interface Surroundings {
+  readonly level: number;
+  readonly reference: Reference;
+  readonly requests: Requests;
+  note(text: string): void;
+  run(text: string): Promise<Rows>;
+  read(text: string): Promise<Rows>;
+  list(text: string): Promise<Record<string, unknown>[]>;
+}
+
 export class CappedDatabase {
   /** The time of its first rows, once it exists. Each table has a row for each hour from then on. */
   #from: number | undefined;
   #hours = 0;
 
   /** Adds rows, and does not wait for the removal of the oldest. */
-  async overfill(world: World, dice: Dice): Promise<void> {
+  async overfill(world: Surroundings, dice: Dice): Promise<void> {
     if (world.level < Level.sizeLimits) return;
     const from = this.#from ?? (await this.#create(world));
     const times = Array.from({ length: HOURS_PER_FILLING }, () => from + this.#hours++ * HOUR);
@@ -31,7 +43,7 @@ export class CappedDatabase {
     await world.run('flush database capped');
   }
 
-  async #create(world: World): Promise<number> {
+  async #create(world: Surroundings): Promise<number> {
     await world.run(`create database capped max_size ${MAX_BYTES}B comp 0 days 1 vgroups 2`);
     await world.run(
       `create stable capped.s (ts timestamp, v int, pad binary(${PAD_BYTES})) tags (g int)`,
@@ -43,7 +55,7 @@ export class CappedDatabase {
   }
 
   /** It is within its limit, has exactly the rows from `kept_from` on, and its rollup has all. */
-  async check(world: World): Promise<void> {
+  async check(world: Surroundings): Promise<void> {
     const from = this.#from;
     if (from === undefined) return;
     const sizes = await world.list('show sizes');
