@@ -266,6 +266,8 @@ export {
   widthInRow,
 } from './types/schema-limits.ts';
 export { hasFlag, parameterNames, parameters } from './config/parameters.ts';
+export { freeMinimumOf, minimalFreeBytesOn } from './config/free-minimum.ts';
+export type { FreeMinimum } from './config/free-minimum.ts';
 export type { Config, ParameterName } from './config/parameters.ts';
 export {
   defaultConfig,
@@ -377,6 +379,7 @@ export { readVolumeSpace, readVolumeSpaceSync } from './fs/volume-space.ts';
 export { nodeFileLister } from './fs/file-lister.ts';
 export type { FileFacts, FileLister } from './fs/file-lister.ts';
 export { DiskAccount } from './disks/disk-account.ts';
+export { shortageText } from './disks/shortage-text.ts';
 export { diskAccountOf } from './disks/find-account.ts';
 export type { DiskWork } from './disks/disk-account.ts';
 export { NoRoomError } from './disks/reservation.ts';

@@ -12,7 +12,7 @@ const FINGERPRINTS: Record<(typeof Level)[keyof typeof Level], string> = {
   37: 'cb8efaea3cbd20db', // released in 0.4.0
   38: 'bf7ff5b27774f290', // released in 0.5.0
   39: 'e8a2af0e46cbc258', // released in 0.6.0
-  40: 'db28cf7182a23aab',
+  40: '7d6efa195e5224af',
 };
 
 test.each([...new Set(Object.values(Level))])('level %i is unchanged', (level) => {

@@ -293,6 +293,8 @@ export const Level = {
   tableMemory: 40,
   /** The recalculation after an undrop names the tables that are back. */
   returnedTables: 40,
+  /** Each disk reports its own minimum of free space, which by default depends on its size. */
+  diskMinimums: 40,
 } as const;
 
 /** The highest level that this build supports. */

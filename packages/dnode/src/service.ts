@@ -1,6 +1,7 @@
 import { LeaderFinder, MnodeClient, type LeaderFinderOptions } from '@tdnode/client';
 import {
   errorMessageOf,
+  freeMinimumOf,
   systemRandom,
   type Clock,
   type Config,
@@ -84,7 +85,6 @@ import { WorkerAccess } from './workers/worker-access.ts';
 import { DiskAccounts } from './space/disk-accounts.ts';
 
 const MIB = 1024 ** 2;
-const GIB = 1024 ** 3;
 
 export interface DnodeOptions extends Pick<StartContext, 'isFqdnLocal' | 'isNewCluster'> {
   readonly config: Config;
@@ -222,7 +222,7 @@ export class Dnode {
     const features = new FeatureLevel(files, logger);
     const accounts = new DiskAccounts({
       ...options,
-      minimalFreeBytes: config.minimalDataDirGB * GIB,
+      minimum: freeMinimumOf(config, 'minimalDataDirGB'),
     });
     const starting = options.startEngines({
       dataDir: config.dataDir,
@@ -597,7 +597,7 @@ export class Dnode {
         transferRuns: this.#options.transferRuns ?? new Map(),
         accounts: this.#accounts,
         load: new LoadMeter(this.#accounts, {
-          capacity: { reserveBytes: config.minimalDataDirGB * GIB, engines: this.#engines.size },
+          engines: this.#engines.size,
           memoryLimitBytes: this.#options.memoryLimitBytes,
         }),
         fitness: () => this.#fitness(),

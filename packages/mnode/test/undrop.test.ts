@@ -174,7 +174,7 @@ test('drops become final after dropGrace', async () => {
   await until(async () => (await dropped('d', brief)).length + closedVnodes(brief).length === 0);
 });
 
-test('a full disk makes drops final, which is logged', async () => {
+test('a short disk makes drops final, and the log names the limit', async () => {
   const full = await startDnode(SMALL_VGROUPS);
   for (const db of ['d', 'e']) await fill(full, db);
   await sql(full, 'drop table d.t0');
@@ -182,7 +182,10 @@ test('a full disk makes drops final, which is logged', async () => {
   await full.stop();
   full.change({ minimalDataDirGB: 10_000_000 });
   await full.startServing();
-  await waitForLog(full, 'purged d.t0, which can no longer be undropped: a disk is full');
+  await waitForLog(
+    full,
+    'purged d.t0, which can no longer be undropped: the disk of dnode 1 has 102400 MiB free, less than minimalDataDirGB',
+  );
   await until(() => expect(closedVnodes(full)).toEqual([]));
   await until(async () => expect(await sql(full, 'show dropped')).toEqual([]));
   await waitForLog(full, 'purged e, which');

@@ -59,6 +59,7 @@ function withOwnMethods(fs: MemoryFileSystem & Pick<FileSystem, 'loads'>): FileS
     removeFolder: (path) => fs.removeFolder(path),
     syncFolder: (path) => fs.syncFolder(path),
     freeBytes: () => Math.min(DISK_BYTES, fs.freeBytes()),
+    totalBytes: () => Math.min(DISK_BYTES, fs.capacity),
     // Without a capacity, the free space does not depend on the files.
     ownBytes: (path) => (fs.capacity === Infinity ? 0 : fs.ownBytes(path)),
   };

@@ -16,7 +16,7 @@ export class UndoVnode extends SoleVnode {
     const warnings: string[] = [];
     const logger = { ...silentLogger, warn: (_: string, text: string) => warnings.push(text) };
     super({ update: 1 }, { logger, ...services });
-    diskAccountOf(this.fs, '/').minimalFreeBytes = RESERVE_BYTES;
+    diskAccountOf(this.fs, '/').setMinimum({ bytes: RESERVE_BYTES });
     this.warnings = warnings;
   }
 

@@ -13,6 +13,7 @@
  */
 import { TextEncodingError, decodeText, hasInvalidBytes } from '../text/decode.ts';
 import { compatibilityOf } from './compatibility.ts';
+import { MINIMUM_NAMES } from './free-minimum.ts';
 import type { HostDefaults } from './host.ts';
 import { splitLine, splitPlainLine, type ConfigLine } from './line.ts';
 import { nearestName } from './nearest-name.ts';
@@ -217,7 +218,8 @@ function withDerivedDefaults(values: Values, set: ReadonlySet<string>, host: Hos
   const ownEndPoint = `${values.fqdn}:${values.serverPort}`;
   values.firstEp = endPoint(String(values.firstEp), values.serverPort) || ownEndPoint;
   values.secondEp = endPoint(String(values.secondEp), values.serverPort) || ownEndPoint;
-  return values as Config; // each value was validated against its parameter
+  const defaultMinimums: readonly ParameterName[] = MINIMUM_NAMES.filter((name) => !set.has(name));
+  return { ...values, defaultMinimums } as Config; // each value was validated against its parameter
 }
 
 function deriveFromOthers(values: Values, set: ReadonlySet<string>): void {

@@ -45,6 +45,9 @@ export type ParameterName = keyof typeof parameters;
 /** The value of every parameter. */
 export type Config = {
   readonly [N in ParameterName]: (typeof parameters)[N] extends NumberParameter ? number : string;
+} & {
+  /** The minimums of free space that are not set, and so shrink on a small disk (free-minimum.ts). */
+  readonly defaultMinimums: readonly ParameterName[];
 };
 
 /** All names, in the table's order. */

@@ -14,7 +14,7 @@ function open(free: number, entries: Entries = {}, minimal = 10) {
   const ledger = new DiskLedger(DiskLedger.allocate(2));
   const gauge = { freeBytes: () => disk.free * MIB, totalBytes: () => 1000 * MIB };
   const account = new DiskAccount(ledger, 0, gauge);
-  account.minimalFreeBytes = minimal * MIB;
+  account.setMinimum({ bytes: minimal * MIB });
   for (const [entry, size] of Object.entries(entries))
     account.newShare().set(entry as keyof Entries, size * MIB);
   return { disk, ledger, account, other: new DiskAccount(ledger, 1, gauge) };

@@ -32,6 +32,7 @@
  * the *settled* space is still 3,000, because the compaction removes its output if writes need the
  * room. The thresholds are compared with the settled space, so running work causes no shortage.
  */
+import { minimalFreeBytesOn, type FreeMinimum } from '../config/free-minimum.ts';
 import { LedgerShare, type DiskLedger, type LedgerEntry } from './disk-ledger.ts';
 import { Reservation } from './reservation.ts';
 
@@ -61,6 +62,9 @@ const WRITES_UNDER_WAY_BYTES = 16 * 1024 ** 2;
  */
 const CRITICAL_SHARE = 3 / 4;
 
+/** Stands in the ledger for a minimum that does not depend on the disk's size. */
+const NO_SHARE = 0;
+
 /** The file system's own figures, which include what other programs store. */
 export interface DiskGauge {
   freeBytes(): number;
@@ -88,13 +92,18 @@ export class DiskAccount {
     this.#gauge = gauge;
   }
 
-  /** `minimalDataDirGB` in bytes. */
+  /** What `minimalDataDirGB` asks of this disk. It follows the disk's size, which can change. */
   get minimalFreeBytes(): number {
-    return this.#ledger.get('minimalFreeBytes');
+    const bytes = this.#ledger.get('minimumBytes');
+    const maxShare = this.#ledger.get('minimumShare');
+    if (maxShare === NO_SHARE) return bytes;
+    return minimalFreeBytesOn({ bytes, maxShare }, this.#gauge.totalBytes());
   }
 
-  set minimalFreeBytes(bytes: number) {
-    this.#ledger.set('minimalFreeBytes', bytes);
+  /** Sets `minimalDataDirGB` for all threads. */
+  setMinimum({ bytes, maxShare = NO_SHARE }: FreeMinimum): void {
+    this.#ledger.set('minimumBytes', bytes);
+    this.#ledger.set('minimumShare', maxShare);
   }
 
   /**

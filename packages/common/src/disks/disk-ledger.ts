@@ -26,7 +26,14 @@ const ENTRIES = [
 export type LedgerEntry = (typeof ENTRIES)[number];
 
 /** The figures that exist once per disk; `DiskAccount` describes them. */
-const FIGURES = ['number', 'minimalFreeBytes', 'settledBytes', 'usedBytes', 'horizon'] as const;
+const FIGURES = [
+  'number',
+  'minimumBytes',
+  'minimumShare',
+  'settledBytes',
+  'usedBytes',
+  'horizon',
+] as const;
 type Figure = (typeof FIGURES)[number];
 
 const CELL_BYTES = 8;

@@ -65,6 +65,8 @@ export interface FileSystem {
   syncFolder(path: string): void;
   /** Returns the bytes available on the folder's file system. If absent, space is not tracked. */
   freeBytes?(path: string): number;
+  /** Returns the size of the folder's file system. If absent, it is unknown. */
+  totalBytes?(path: string): number;
   /** Returns the bytes that the removal of a file or folder frees: 0 if it is missing, and none for files with links elsewhere. */
   ownBytes?(path: string): number;
   /** The data disk that holds a path. If absent, no disk is watched. */

@@ -164,6 +164,7 @@ export const nodeFileSystem: FileSystem = {
   link: (from, to) => fs.linkSync(from, to),
   removeFolder: (path) => fs.rmSync(path, { recursive: true, force: true }),
   freeBytes: (path) => readVolumeSpaceSync(path).freeBytes,
+  totalBytes: (path) => readVolumeSpaceSync(path).totalBytes,
   ownBytes,
   syncFolder: (path) => {
     const fd = fs.openSync(path, 'r');

@@ -3,13 +3,15 @@ import { FaultyFileSystem, MemoryFileSystem, assertNothingOpen } from '@tdnode/t
 import { expect, test } from 'vitest';
 import { Account } from '../accounts/account.ts';
 import { ResourcePool } from '../accounts/resource-pool.ts';
+import { freeMinimumOf } from '../config/free-minimum.ts';
+import { defaultConfig } from '../config/load.ts';
 import { ErrorCode } from '../errors/codes.ts';
 import { ScratchDisk } from './scratch-disk.ts';
 
 const MIB = 1024 * 1024;
 
 function diskOf(fs: MemoryFileSystem | FaultyFileSystem): ScratchDisk {
-  return new ScratchDisk({ fs, folder: '/data/tmp', reserveBytes: MIB });
+  return new ScratchDisk({ fs, folder: '/data/tmp', minimum: { bytes: MIB } });
 }
 
 test('files share the budget and are unlinked', () => {
@@ -46,4 +48,29 @@ test('a disk error is quoted in the detail', () => {
     }),
   );
   file.close();
+});
+
+test('by default, files that grow side by side take most of a small disk, but not all', () => {
+  const fs = new MemoryFileSystem();
+  fs.capacity = 20 * MIB;
+  const minimum = freeMinimumOf(defaultConfig(), 'minimalTmpDirGB');
+  const disk = new ScratchDisk({ fs, folder: '/tmp', minimum });
+  expect(disk.spareBytes()).toBe(19 * MIB);
+  const files = Array.from({ length: 4 }, () => disk.newFile(new Account()));
+  const piece = new Uint8Array(MIB / 16);
+  let writtenBytes = 0;
+  const fill = (): void => {
+    for (;;)
+      for (const file of files) {
+        file.append(piece);
+        writtenBytes += piece.length;
+        // This file system does not count files without a name.
+        fs.free = fs.capacity - writtenBytes;
+      }
+  };
+  expect(fill).toThrow(
+    expect.objectContaining({ detail: expect.stringContaining(`${MIB} stay free`) }),
+  );
+  expect(writtenBytes / MIB).toBeCloseTo(19, 0);
+  for (const file of files) file.close();
 });

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { withErrorName } from './system-errors.ts';
 import type { Account } from '../accounts/account.ts';
 import type { Claim } from '../accounts/claim.ts';
+import { minimalFreeBytesOn, type FreeMinimum } from '../config/free-minimum.ts';
 import { ErrorCode } from '../errors/codes.ts';
 import { TaosError } from '../errors/taos-error.ts';
 import type { FileHandle, FileSystem } from './file-system.ts';
@@ -25,10 +26,10 @@ export interface ScratchDiskOptions {
   readonly fs: FileSystem;
   /** Created on demand. */
   readonly folder: string;
-  /** Bytes that must stay free on the disk. */
-  readonly reserveBytes: number;
-  /** The free bytes below which a data folder, which may share the disk, refuses writes. */
-  readonly dataReserveBytes?: number;
+  /** What must stay free on the disk: `minimalTmpDirGB`. */
+  readonly minimum: FreeMinimum;
+  /** Below this, a data folder that shares the disk is short of space: `minimalDataDirGB`. */
+  readonly dataMinimum?: FreeMinimum;
 }
 
 /** The folder of temporary files, in a form that can be passed to a thread. */
@@ -43,8 +44,12 @@ export function spillDisk(
   return pool.capBytes('disk') === 0 ? undefined : new ScratchDisk({ ...spill, fs });
 }
 
-/** Free space is checked each time a file has grown by this much. */
+/**
+ * Free space is checked each time a file has grown by this much, or by this share of a small disk.
+ * Otherwise a few files that grow side by side could take all that was to stay free.
+ */
 const SPACE_CHECK_BYTES = 16 * 1024 * 1024;
+const SPACE_CHECK_SHARE = 1 / 256;
 
 /**
  * Temporary files for data that does not fit in memory, such as the rows of a large sort. Each file
@@ -60,10 +65,12 @@ export class ScratchDisk {
 
   /** The free space for files that are not essential. Throws `QRY_NO_DISKSPACE` if the folder is unusable. */
   spareBytes(): number {
-    const { fs, folder, reserveBytes, dataReserveBytes = 0 } = this.#options;
+    const { fs, folder, minimum, dataMinimum = minimum } = this.#options;
     return withDiskErrors(folder, () => {
       fs.makeFolder(folder);
-      return (fs.freeBytes?.(folder) ?? Infinity) - Math.max(reserveBytes, dataReserveBytes);
+      const totalBytes = fs.totalBytes?.(folder) ?? 0;
+      const kept = [minimum, dataMinimum].map((one) => minimalFreeBytesOn(one, totalBytes));
+      return (fs.freeBytes?.(folder) ?? Infinity) - Math.max(...kept);
     });
   }
 
@@ -86,6 +93,8 @@ class UnlinkedFile implements ScratchFile {
   readonly #disk: ScratchDiskOptions;
   /** The file's size. */
   readonly #claim: Claim;
+  /** The size up to which the last check of the free space lets it grow. */
+  #checkedBytes = 0;
 
   constructor(handle: FileHandle, disk: ScratchDiskOptions, claim: Claim) {
     this.#claim = claim;
@@ -95,7 +104,8 @@ class UnlinkedFile implements ScratchFile {
 
   append(bytes: Uint8Array): number {
     const position = this.#claim.bytes;
-    requireFreeSpace(this.#disk, position, bytes.length);
+    if (position + bytes.length > this.#checkedBytes)
+      this.#checkedBytes = position + requireFreeSpace(this.#disk, bytes.length);
     this.#claim.set(position + bytes.length);
     withDiskErrors(this.#disk.folder, () => this.#handle.write(bytes, position));
     return position;
@@ -114,17 +124,21 @@ class UnlinkedFile implements ScratchFile {
   }
 }
 
-/** Throws `QRY_NO_DISKSPACE` if the disk is too full for a file of `size` bytes to grow by `more`. */
-function requireFreeSpace(disk: ScratchDiskOptions, size: number, more: number): void {
-  const { fs, folder, reserveBytes } = disk;
-  const isCheckDue =
-    size === 0 ||
-    Math.floor(size / SPACE_CHECK_BYTES) < Math.floor((size + more) / SPACE_CHECK_BYTES);
-  const free = isCheckDue ? (fs.freeBytes?.(folder) ?? Infinity) : Infinity;
-  if (free < reserveBytes + SPACE_CHECK_BYTES)
+/**
+ * Returns by how much a file may grow before the next check, which is at least `moreBytes`. Throws
+ * `QRY_NO_DISKSPACE` if the disk is too full for that.
+ */
+function requireFreeSpace({ fs, folder, minimum }: ScratchDiskOptions, moreBytes: number): number {
+  const totalBytes = fs.totalBytes?.(folder) ?? 0;
+  const keptBytes = minimalFreeBytesOn(minimum, totalBytes);
+  const shareBytes = totalBytes === 0 ? Infinity : totalBytes * SPACE_CHECK_SHARE;
+  const stepBytes = Math.max(moreBytes, Math.min(SPACE_CHECK_BYTES, shareBytes));
+  const free = fs.freeBytes?.(folder) ?? Infinity;
+  if (free < keptBytes + stepBytes)
     throw spillError(
-      `the disk of ${folder} has ${free} bytes free, of which ${reserveBytes} stay free (minimalTmpDirGB)`,
+      `the disk of ${folder} has ${free} bytes free, of which ${keptBytes} stay free (minimalTmpDirGB)`,
     );
+  return stepBytes;
 }
 
 function withDiskErrors<T>(folder: string, action: () => T): T {

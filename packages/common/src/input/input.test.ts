@@ -13,7 +13,11 @@ const GZIP = gzipUpTo(2 * MIB, () => new Error('too large'));
 
 function dnode(diskBytes = 64 * MIB): { pool: ResourcePool; open: () => Input } {
   const pool = ResourcePool.of({ input: 2 * MIB, buffers: 32 * MIB, disk: diskBytes });
-  const disk = new ScratchDisk({ fs: new MemoryFileSystem(), folder: '/tmp', reserveBytes: 0 });
+  const disk = new ScratchDisk({
+    fs: new MemoryFileSystem(),
+    folder: '/tmp',
+    minimum: { bytes: 0 },
+  });
   const open = (): Input => {
     const account = new Account(pool);
     const input = new Input(account, disk, MIB);

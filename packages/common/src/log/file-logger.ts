@@ -4,6 +4,7 @@
  */
 import type { Logger as Pino } from 'pino';
 import { systemClock, type Clock } from '../clock/clock.ts';
+import { freeMinimumOf } from '../config/free-minimum.ts';
 import type { Config } from '../config/parameters.ts';
 import { LOG_LENGTH_MAX, cutText } from '../text/cut-text.ts';
 import type { TimeZone } from '../time/time-zone.ts';
@@ -35,7 +36,6 @@ export interface FileLoggerOptions {
   readonly terminal?: (line: string) => void;
 }
 
-const GIB = 1024 ** 3;
 const MAIN_THREAD = 'main';
 
 /**
@@ -158,7 +158,7 @@ function openFiles(
     maxLines: config.numOfLogLines,
     keepDays: config.logKeepDays,
     isAsync: config.asyncLog === 1,
-    minimalFreeBytes: config.minimalLogDirGB * GIB,
+    minimum: freeMinimumOf(config, 'minimalLogDirGB'),
     clock,
     banner: format.banner,
     notice: (message) => format.notice(noticeOf(message)),

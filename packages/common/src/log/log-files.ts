@@ -2,6 +2,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
+import { minimalFreeBytesOn, type FreeMinimum } from '../config/free-minimum.ts';
 import { readVolumeSpaceSync } from '../fs/volume-space.ts';
 import type { Clock } from '../clock/clock.ts';
 
@@ -13,7 +14,8 @@ export interface LogFilesOptions {
   readonly maxLines: number;
   readonly keepDays: number;
   readonly isAsync: boolean;
-  readonly minimalFreeBytes: number;
+  /** `minimalLogDirGB`. */
+  readonly minimum: FreeMinimum;
   readonly clock: Clock;
   /** The first text of each new file; may be empty. */
   readonly banner: string;
@@ -38,7 +40,7 @@ const DAY_MS = 86_400_000;
  *   With n < 0 it is also compressed to `.gz`. With 0 the next rotation overwrites it.
  * - A restart continues in the file that was written last.
  * - Lines are buffered for at most `FLUSH_MS`, unless `isAsync` is false.
- * - Below `minimalFreeBytes` of free space, or when a write fails, lines are dropped and the server
+ * - Below the `minimum` of free space, or when a write fails, lines are dropped and the server
  *   keeps running. The next successful write reports how many.
  */
 export class LogFiles {
@@ -180,8 +182,8 @@ export class LogFiles {
     const now = this.#options.clock.monotonic();
     if (now - this.#spaceCheckedAt < SPACE_CHECK_MS) return this.#hasSpace;
     this.#spaceCheckedAt = now;
-    const { freeBytes } = readVolumeSpaceSync(this.#options.folder);
-    this.#hasSpace = freeBytes >= this.#options.minimalFreeBytes;
+    const { freeBytes, totalBytes } = readVolumeSpaceSync(this.#options.folder);
+    this.#hasSpace = freeBytes >= minimalFreeBytesOn(this.#options.minimum, totalBytes);
     return this.#hasSpace;
   }
 }

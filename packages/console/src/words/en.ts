@@ -3,6 +3,7 @@ import { faultsEn } from './faults.ts';
 import { durationEn } from './duration.ts';
 import { importEn } from './import.ts';
 import { operationsEn } from './operations.ts';
+import { risksEn } from './risks.ts';
 import { startEn } from './start.ts';
 import { supertableEn } from './supertable.ts';
 import { transfersEn } from './transfers.ts';
@@ -478,7 +479,7 @@ export const en = {
     dropTag: (name: string, table: string) => `Drop tag ${name} of ${table}`,
     keep: (name: string) => `Change the retention of ${name}`,
     keepHelp:
-      'A longer retention brings the rows back within dropGrace (a day by default), unless a disk is full. After that, only a backup can.',
+      'A longer retention brings the rows back within dropGrace (a day by default), unless a disk is short of space. After that, only a backup can.',
     final: 'This cannot be undone.',
     slip: (how: string) => `Is this what you mean? Note that ${how}.`,
     undoLast: 'Undo your last change',
@@ -519,6 +520,7 @@ export const en = {
     },
   },
   /** `ids`: the vgroups concerned, of `all` in the database. */
+  risks: risksEn,
   availability: {
     title: 'Availability',
     headline: (count: number) =>
@@ -531,8 +533,6 @@ export const en = {
     lastCopy: (db: string) => `${db} is down to one copy in sync.`,
     vgroups: (ids: readonly number[], all: number) =>
       `Vgroups affected: ${ids.length} of ${all} (ID ${ids.join(', ')}).`,
-    single: (dbs: readonly string[]) =>
-      `Only one copy (replica 1): ${dbs.join(', ')}. Such data is unavailable while its dnode is down, and lost if its disk fails. With three dnodes, run “alter database … replica 3 quorum 2”.`,
   },
   people: {
     users: 'Users',

@@ -1,5 +1,6 @@
 /** What a dnode reports of its disks' accounts. See docs/internals/disk-space.md. */
-import { count, f64, list, oneOf, optional, struct, type TypeOf } from '@tdnode/codec';
+import { advisory, count, f64, list, oneOf, optional, struct, type TypeOf } from '@tdnode/codec';
+import { Level } from '../levels.ts';
 
 /** A vnode reports at most this many holdings of a kind; beyond that it joins neighbours. */
 export const HOLDINGS_PER_KIND = 256;
@@ -82,6 +83,8 @@ export const accountReport = struct({
   copyFloor: count,
   /** The vnodes in vnode_bak/, which are part of `use.dropped`. */
   closed: list(struct({ vgId: count, bytes: count }), MAX_CLOSED_VNODES),
+  /** What `minimalDataDirGB` asks of this disk. */
+  minimalFreeBytes: advisory(Level.diskMinimums, count),
 });
 export type AccountReport = TypeOf<typeof accountReport>;
 

@@ -119,7 +119,7 @@ const report = struct({
   settings: advisory(Level.clusterSettings, settingsReport),
   /** Omitted by the only dnode of a cluster. */
   fitness: advisory(Level.leaderFitness, fitness),
-  /** Its `minimalDataDirGB`, and its number of engine threads. */
+  /** The least that `minimalDataDirGB` asks of any of its disks, and its number of engine threads. */
   capacity: advisory(Level.spreading, struct({ reserveBytes: f64, engines: count })),
   /** The `memoryLimit` that is in force. */
   memoryLimitBytes: advisory(Level.tableMemory, f64),

@@ -271,7 +271,7 @@ test('when one input of a join fails, the other closes its spill file', async ()
   const small = { ...environment, vgroups: () => [2], memoryBudgetBytes: 1 << 20 };
   const fs = new MemoryFileSystem();
   fs.makeFolder('/spill');
-  const disk = new ScratchDisk({ fs, folder: '/spill', reserveBytes: 0 });
+  const disk = new ScratchDisk({ fs, folder: '/spill', minimum: { bytes: 0 } });
   const closes = [];
   const opened = [];
   const service = new MergeService({

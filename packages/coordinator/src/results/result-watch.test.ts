@@ -30,7 +30,12 @@ beforeEach(() => {
   memoryFs = new MemoryFileSystem();
   fs = new FaultyFileSystem(memoryFs);
   pool = ResourcePool.of({ queries: 0, buffers: 16 * MIB, disk: SPACE });
-  disk = new ScratchDisk({ fs, folder: '/tmp', reserveBytes: 0, dataReserveBytes: 100 * MIB });
+  disk = new ScratchDisk({
+    fs,
+    folder: '/tmp',
+    minimum: { bytes: 0 },
+    dataMinimum: { bytes: 100 * MIB },
+  });
   watch = new ResultWatch(pool, disk);
   queries = [];
 });

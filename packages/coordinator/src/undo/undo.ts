@@ -179,7 +179,7 @@ async function undoRows(
   const hasRollup = effect.verb === 'delete' && rollups.length > 0;
   if (lostVgIds.length === 0 && (hasRollup || counts.total >= effect.rows)) return [];
   const where = lostVgIds.length === 0 ? 'the vgroups' : `vgroup ${lostVgIds.join(', ')}`;
-  const lost = `only ${counts.total} of ${effect.rows} rows were found: ${where} could not keep the others, because of a full or damaged disk, or a restore`;
+  const lost = `only ${counts.total} of ${effect.rows} rows were found: ${where} could not keep the others, because a disk was short of space or damaged, or because of a restore`;
   // The mnode may have listed a statement whose dnode never learned of that, and so kept no rows.
   const otherwise = '; or the statement lost contact with the mnode, and then failed or warned';
   return [counts.total === 0 && lostVgIds.length === 0 ? lost + otherwise : lost];

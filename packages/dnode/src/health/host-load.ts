@@ -3,10 +3,13 @@ import type { HostLoad, StatusReport } from '@tdnode/contracts';
 import type { DiskAccounts } from '../space/disk-accounts.ts';
 
 /** The parts of a status report that do not change while a dnode runs. */
-type Capacity = Pick<StatusReport, 'capacity' | 'memoryLimitBytes'>;
+interface Capacity {
+  readonly memoryLimitBytes: number;
+  readonly engines: number;
+}
 
 /** The parts of a status report that describe the host. */
-export type HostReport = Capacity & Pick<StatusReport, 'load' | 'disks'>;
+export type HostReport = Pick<StatusReport, 'load' | 'disks' | 'capacity' | 'memoryLimitBytes'>;
 
 const PERCENT = 100;
 /** CPU and memory are measured at one in this many calls: it takes up to a dozen kernel files. */
@@ -24,7 +27,7 @@ export class LoadMeter {
   #usage = { cpu: 0, memory: 0 };
   #calls = 0;
 
-  /** In the load, the disks count as one, which is full if none of them has `reserveBytes` free. */
+  /** In the load, the disks count as one, which is full if none of them has `minimalDataDirGB` free. */
   constructor(accounts: DiskAccounts, capacity: Capacity) {
     this.#accounts = accounts;
     this.#capacity = capacity;
@@ -34,7 +37,9 @@ export class LoadMeter {
     if (this.#calls++ % CALLS_PER_READING === 0) this.#usage = this.#readUsage();
     const { disks } = this.#accounts;
     const load = { ...this.#usage, disk: this.#usedPercent(disks), bandwidth: 0 };
-    return { load, disks, ...this.#capacity };
+    const { engines, memoryLimitBytes } = this.#capacity;
+    const capacity = { reserveBytes: this.#accounts.leastMinimalFreeBytes, engines };
+    return { load, disks, capacity, memoryLimitBytes };
   }
 
   /** A failed or stalled disk must not count as full: at 100, the mnode purges dropped objects. */

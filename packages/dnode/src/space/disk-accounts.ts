@@ -5,6 +5,7 @@ import {
   type DiskHealth,
   type DiskStatus,
   type FileSystem,
+  type FreeMinimum,
   type LedgerShare,
 } from '@tdnode/common';
 import {
@@ -25,7 +26,8 @@ export interface AccountsOptions extends SurveyServices {
   readonly fs: FileSystem;
   /** The primary folder comes first. */
   readonly disks: readonly DiskHealth[];
-  readonly minimalFreeBytes: number;
+  /** `minimalDataDirGB`. */
+  readonly minimum: FreeMinimum;
   /** The size of the queries' files in the primary folder. They have no names. */
   readonly temporaryBytes: () => number;
 }
@@ -61,7 +63,7 @@ export class DiskAccounts {
     for (const { shared } of disks) {
       const account = diskAccountOf(fs, shared.folder);
       if (this.#devices.has(account.number)) continue;
-      account.minimalFreeBytes = options.minimalFreeBytes;
+      account.setMinimum(options.minimum);
       account.horizon = 0;
       const folders = disks.filter((other) => other.shared.ledger === shared.ledger);
       this.#devices.set(account.number, {
@@ -89,6 +91,12 @@ export class DiskAccounts {
     return [...this.#devices.values()].every(
       ({ account }) => account.settledBytes + account.total('lent') < account.minimalFreeBytes,
     );
+  }
+
+  /** The least that `minimalDataDirGB` asks of any disk. */
+  get leastMinimalFreeBytes(): number {
+    const minimums = Array.from(this.#devices.values(), ({ account }) => account.minimalFreeBytes);
+    return Math.min(...minimums);
   }
 
   /** To be called for each status report, with its vnodes. */
@@ -149,6 +157,7 @@ export class DiskAccounts {
     return {
       use,
       shortfall: account.lastShortfall,
+      minimalFreeBytes: Math.ceil(account.minimalFreeBytes),
       copyFloor: Math.ceil(account.floorFor('copy')),
       closed: Array.from(survey.closed, ([vgId, bytes]) => ({ vgId, bytes })),
     };

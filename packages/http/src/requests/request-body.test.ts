@@ -11,7 +11,11 @@ const SQL = Buffer.from('rows 1'.padEnd(BYTES));
 
 async function serve(diskBytes: number): Promise<{ pool: ResourcePool; port: number }> {
   const pool = ResourcePool.of({ input: 2 * BYTES, disk: diskBytes });
-  const scratch = new ScratchDisk({ fs: new MemoryFileSystem(), folder: '/tmp', reserveBytes: 0 });
+  const scratch = new ScratchDisk({
+    fs: new MemoryFileSystem(),
+    folder: '/tmp',
+    minimum: { bytes: 0 },
+  });
   const service = {
     ...options.service,
     isKnown: () => true,

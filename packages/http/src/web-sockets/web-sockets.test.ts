@@ -27,7 +27,7 @@ const pool = ResourcePool.of({ input: 8_000_000, disk: 100_000_000 });
 const service = {
   ...options.service,
   openAccount: () => new Account(pool),
-  scratch: new ScratchDisk({ fs: new MemoryFileSystem(), folder: '/tmp', reserveBytes: 0 }),
+  scratch: new ScratchDisk({ fs: new MemoryFileSystem(), folder: '/tmp', minimum: { bytes: 0 } }),
 };
 const sockets = [route, { ...route, path: '/hasty', loginTimeoutMs: 1 }];
 

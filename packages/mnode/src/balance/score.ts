@@ -61,6 +61,14 @@ export function isShortOfSpace({ load }: Pick<ScoredDnode, 'load'>): boolean {
   return load.disk >= 100;
 }
 
+/** Returns what `minimalDataDirGB` asks of one of a dnode's disks; 0 if its release does not say. */
+export function minimalFreeBytesOf(
+  { reserveBytes = 0 }: Pick<ScoredDnode, 'reserveBytes'>,
+  { account }: Pick<DiskReport, 'account'>,
+): number {
+  return account?.minimalFreeBytes ?? reserveBytes;
+}
+
 /** Returns whether a dnode's disks can take another vnode. */
 export function hasDiskSpace(dnode: Pick<ScoredDnode, 'load' | 'disks'>): boolean {
   return hasWritableDisk(dnode) && !isShortOfSpace(dnode);

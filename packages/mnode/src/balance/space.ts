@@ -2,7 +2,7 @@ import { CROWDED_DISK_SHARE } from '@tdnode/common';
 import type { DiskReport } from '@tdnode/contracts';
 import { mayTakeVnode, type BalanceDnode } from './eligibility.ts';
 import type { Copy } from './input.ts';
-import { hasDiskSpace, isShortOfSpace } from './score.ts';
+import { hasDiskSpace, isShortOfSpace, minimalFreeBytesOf } from './score.ts';
 
 /** A dnode sheds vnodes beyond this share of its disk. The gap to `balance` keeps them from returning. */
 const FULL_SHARE = 0.85;
@@ -109,9 +109,9 @@ export function capacityOf(dnode: BalanceDnode): number {
   return disksOf(dnode).reduce((sum, { totalBytes }) => sum + totalBytes, 0);
 }
 
-function roomOn({ reserveBytes = 0 }: BalanceDnode, disk: Disk, limit: number): number {
+function roomOn(dnode: BalanceDnode, disk: Disk, limit: number): number {
   // The receiver stops at its own floor, so no plan may count on more.
-  const floor = Math.max(reserveBytes, disk.account?.copyFloor ?? 0);
+  const floor = Math.max(minimalFreeBytesOf(dnode, disk), disk.account?.copyFloor ?? 0);
   return disk.freeBytes - Math.max(floor, Math.round((1 - limit) * disk.totalBytes));
 }
 
@@ -132,7 +132,7 @@ function disksOf({ disks = [], load }: BalanceDnode): readonly Disk[] {
 /** Returns the disks among which a dnode chooses for its next vnode; see `VnodeDisks`. */
 function nextDisksOf(dnode: BalanceDnode): readonly Disk[] {
   const disks = disksOf(dnode);
-  const usable = disks.filter(({ freeBytes }) => freeBytes >= (dnode.reserveBytes ?? 0));
+  const usable = disks.filter((disk) => disk.freeBytes >= minimalFreeBytesOf(dnode, disk));
   const roomy = usable.filter((disk) => usedShareOf(disk) < CROWDED_DISK_SHARE);
   if (roomy.length > 0) return roomy;
   return disks.toSorted((a, b) => b.freeBytes - a.freeBytes).slice(0, 1);

@@ -1,4 +1,4 @@
-/** Makes drops and changes irreversible: on request, when `dropGrace` has passed, and when a disk is full. */
+/** Makes drops and changes irreversible: on request, when `dropGrace` has passed, and when a disk is short of space. */
 import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import {
   Level,
@@ -19,7 +19,7 @@ import type { DbState } from '../sdb/db-state.ts';
 import { closedVgIds, droppedIn, vgIdsWithRows } from '../sdb/dropped.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { strandedOn } from '../sdb/stranded.ts';
-import { purgeChanges, type PurgeReason } from '../undo/purge-changes.ts';
+import { logPurge, purgeChanges, type PurgeReason } from '../undo/purge-changes.ts';
 import { surplusOf } from '../undo/surplus.ts';
 import { findOwnUndoable, removalRecords } from '../undo/undoables.ts';
 import { carrierOf, closeCarrier, closingCommands, hasArrived, openCarrier } from './carriers.ts';
@@ -164,10 +164,7 @@ async function purge(
   await commit(context, records, carriers.flatMap(closingCommands));
   const names = entries.slice(0, NAMED).map(({ name }) => (db ? `${db.name}.${name}` : name));
   const more = entries.length > NAMED ? ` and ${entries.length - NAMED} more` : '';
-  context.logger[reason === 'a disk is full' ? 'warn' : 'info'](
-    'MND',
-    `purged ${names.join(', ')}${more}, which can no longer be undropped: ${reason}`,
-  );
+  logPurge(context, `${names.join(', ')}${more}, which can no longer be undropped`, reason);
   for (const vgId of closed) if (db?.dropped.has(-vgId) !== true) await removeVnodes(context, vgId);
   if (db !== undefined) await removeHiddenVgroups(context, db);
 }

@@ -22,6 +22,7 @@ async function purgeOldest(context: Context, shortages: Shortages): Promise<void
   const { dnodes, vgroups } = stateOf(context);
   const short = [...dnodes.keys()].filter((id) => shortages.has(id));
   if (short.length === 0) return;
+  const reason = { shortage: short.map((id) => shortages.causeOn(id)).join('; ') };
   const isBehind = (time: number, vgIds: readonly number[]): boolean =>
     vgIds.some((vgId) => {
       const vgroup = vgroups.find(vgId)?.vgroup;
@@ -30,7 +31,7 @@ async function purgeOldest(context: Context, shortages: Shortages): Promise<void
   // A split copies a dropped column's values, but not the undo log.
   const holdersOf = ({ effect, vgIds }: Undoable, db: DbState): readonly number[] =>
     effect.kind === 'column' ? [...withDescendants(db, vgIds)] : vgIds;
-  await purgeChanges(context, 'a disk is full', (all, db) =>
+  await purgeChanges(context, reason, (all, db) =>
     all.filter((change) => isBehind(change.madeAt, holdersOf(change, db))),
   );
   const inUse = [...allVgroups(stateOf(context))];
@@ -40,7 +41,7 @@ async function purgeOldest(context: Context, shortages: Shortages): Promise<void
   );
   const accepts = ({ what, droppedAt }: DropSummary): boolean =>
     what === 'database' || droppedAt <= horizon;
-  await purgeWhere(context, 'a disk is full', { accepts }, (entry) =>
+  await purgeWhere(context, reason, { accepts }, (entry) =>
     entry.what === 'database' ? isLost(shortages, entry) : isBehind(entry.droppedAt, entry.vgIds),
   );
   for (const id of short) await removeClosedVnodes(context, shortages, id);
@@ -67,7 +68,7 @@ async function removeClosedVnodes(
     await context.images(dnodeId).purge({ vgId: vgId as VgId });
     context.logger.warn(
       'MND',
-      `vgId:${vgId} is removed from vnode_bak of dnode ${dnodeId}: a disk is full`,
+      `vgId:${vgId} is removed from vnode_bak of dnode ${dnodeId}: ${shortages.causeOn(dnodeId)}`,
     );
   }
 }

@@ -6,6 +6,7 @@ import type { VgroupState } from '../sdb/db-state.ts';
 import { levelInForce, type SdbState } from '../sdb/state.ts';
 import { Horizon } from './horizon.ts';
 import { Age, keptItemsOf, type ShortDisk } from './kept-items.ts';
+import { limitText } from './limit-text.ts';
 
 /** The horizon of a disk that is not short: nothing is that old. */
 const NO_HORIZON = -Infinity;
@@ -15,6 +16,8 @@ interface Shortage extends ShortDisk {
   readonly horizon: Horizon;
   /** The horizon's time after that report. */
   readonly time: number;
+  /** The limit that the disk has reached, in words to follow "the disk". */
+  readonly limit: string;
 }
 
 /** Knows which disks are short, and up to which time each gives up what it keeps. See docs/internals/disk-space.md. */
@@ -42,7 +45,8 @@ export class Shortages {
     if (disks[0]?.account === undefined) return [];
 
     const shortages: Shortage[] = [];
-    for (const [number, { folder, account, state: health }] of disks.entries()) {
+    for (const [number, disk] of disks.entries()) {
+      const { folder, account, state: health } = disk;
       // A disk that is down would free nothing.
       if (account === undefined || health === 'failed' || health === 'stalled') continue;
       const key = keyOf(dnodeId, folder);
@@ -61,7 +65,8 @@ export class Shortages {
         isFreeing: account.use.garbage > 0 && account.use.inProgress > 0,
       };
       horizon.advance(round, now);
-      shortages.push({ account, spaces, disk: number, horizon, time: horizon.time });
+      const limit = limitText(report.capacity ?? {}, disk);
+      shortages.push({ account, spaces, disk: number, horizon, time: horizon.time, limit });
     }
     this.#byDnode.set(dnodeId, shortages);
     return disks.flatMap(({ folder }, disk) => {
@@ -92,6 +97,15 @@ export class Shortages {
   /** Whether any disk of a dnode is short. */
   has(dnodeId: number): boolean {
     return this.#horizonWhere(dnodeId, () => true) > NO_HORIZON;
+  }
+
+  /** Says which limit a short dnode has reached: on the disk of `vgId`, or else on its first short one. */
+  causeOn(dnodeId: number, vgId?: number): string {
+    const shortages = this.#byDnode.get(dnodeId) ?? [];
+    const own = shortages.find(({ spaces }) => vgId !== undefined && spaces.has(vgId));
+    // An earlier release reports no figures, and is short only below the minimum.
+    const limit = (own ?? shortages[0])?.limit ?? 'has less than minimalDataDirGB free';
+    return `the disk of dnode ${dnodeId} ${limit}`;
   }
 
   /** Returns the horizon of the disk that holds an open vnode. */

@@ -9,7 +9,9 @@ import {
   type VnodeReport,
 } from '@tdnode/contracts';
 import { sumOf } from '../balance/shares.ts';
+import type { DnodeStatus } from '../cluster/liveness.ts';
 import { stateOf, type Context } from '../context.ts';
+import { limitText } from '../shortage/limit-text.ts';
 import { bigint, rowsResult, smallint, text, type Cell } from './rows.ts';
 
 const NOTE_CHARACTERS = 256;
@@ -28,20 +30,23 @@ export function showClusterSpace(context: Context): AdminResult {
   const { liveness } = context.cluster;
   const online = [...stateOf(context).dnodes.keys()].filter((id) => liveness.isOnline(id));
   const rows = online.flatMap((id) => {
-    const { disks, vnodes } = liveness.of(id);
+    const status = liveness.of(id);
+    const { disks, vnodes } = status;
     return disks.flatMap((disk, number) => {
       if (disk.account === undefined) return [];
       const own = [...vnodes.values()].filter(({ space }) => space?.disk === number);
-      return rowsOf(context, disk, disk.account, own).map((row) => [id, disk.folder, ...row]);
+      const free = ['free', disk.freeBytes, '', shortageNote(status, disk)];
+      const rows = [...usedRows(context, disk, disk.account, own), free];
+      return rows.map((row) => [id, disk.folder, ...row]);
     });
   });
   return rowsResult(columns, rows);
 }
 
-function rowsOf(
+function usedRows(
   context: Context,
   { totalBytes, freeBytes }: DiskReport,
-  { use, shortfall }: AccountReport,
+  { use }: AccountReport,
   vnodes: readonly VnodeReport[],
 ): Cell[][] {
   const remedies = remediesOf(context);
@@ -55,8 +60,13 @@ function rowsOf(
       purpose === 'inProgress' ? waits : '',
     ]),
     ['other', Math.max(0, otherBytes), '', 'other programs, logs, and the file system itself'],
-    ['free', freeBytes, '', shortfall === 0 ? '' : `${mebibytes(shortfall)} too little`],
   ];
+}
+
+function shortageNote(status: DnodeStatus, disk: DiskReport): string {
+  const shortfall = disk.account?.shortfall ?? 0;
+  if (shortfall === 0) return '';
+  return `${mebibytes(shortfall)} too little: the disk ${limitText(status, disk)}`;
 }
 
 function remediesOf({ config }: Context): Record<keyof DiskUse, string> {

@@ -30,11 +30,11 @@ test('each change ends after its own dropGrace', async () => {
 test.each([
   ['it was requested', 'rows', [2, 4, 6], ['info']],
   ['it was requested', 'tags', [], ['info']],
-  ['a disk is full', 'rows', [2, 4, 6], ['warn']],
+  [{ shortage: 'the disk of dnode 1 is full' }, 'rows', [2, 4, 6], ['warn']],
   ['dropGrace has passed', 'rows', [], []],
   ['dropGrace has passed', 'column', [2, 4, 6], []],
   ['the database has too many', 'rows', [], []],
-] as const)('if %s, a purge of %s compacts %j and logs %j', async (reason, kind, vgIds, levels) => {
+] as const)('if %j, a purge of %s compacts %j and logs %j', async (reason, kind, vgIds, levels) => {
   const change = { id: 7, schemaUid: 1, vgIds: [2], effect: { kind, column: {} } } as Undoable;
   // Vgroup 4 was split off the one that has the change, and 6 off 4.
   const vgroups = [2, 3, 4, 6].map((vgId) => ({

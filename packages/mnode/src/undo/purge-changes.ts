@@ -9,8 +9,17 @@ import { removalRecords } from './undoables.ts';
 /** Maximum number of changes that a log line names. */
 const NAMED = 10;
 
-/** Why something can no longer be brought back. */
-export type PurgeReason = 'it was requested' | 'dropGrace has passed' | 'a disk is full';
+/** Why something can no longer be brought back. A `shortage` names the disks and their limits. */
+export type PurgeReason =
+  | 'it was requested'
+  | 'dropGrace has passed'
+  | { readonly shortage: string };
+
+/** Logs what was purged. Only a shortage is a warning, since nobody has asked for it. */
+export function logPurge({ logger }: Context, what: string, reason: PurgeReason): void {
+  if (typeof reason === 'string') logger.info('MND', `purged ${what}: ${reason}`);
+  else logger.warn('MND', `purged ${what}: ${reason.shortage}`);
+}
 
 /** Purges the changes that `choose` returns for each database, and returns their number. */
 export async function purgeChanges(
@@ -22,7 +31,7 @@ export async function purgeChanges(
   for (const db of stateOf(context).dbs.values()) {
     const chosen = db.undoables.size === 0 ? [] : choose([...db.undoables.values()], db);
     if (chosen.length === 0) continue;
-    const isUrgent = reason === 'it was requested' || reason === 'a disk is full';
+    const isUrgent = reason === 'it was requested' || typeof reason !== 'string';
     // Vnodes rewrite the files with deleted rows unasked, but do not look for purged columns.
     const inFiles = chosen.filter(
       (one) => droppedColumnOf(one) !== undefined || (isUrgent && one.effect.kind === 'rows'),
@@ -30,24 +39,16 @@ export async function purgeChanges(
     const marks = compactionMarks(db, inFiles);
     await commit(context, [...removalRecords(context, db, chosen), ...marks]);
     // The others are routine, and as frequent as deletes.
-    if (isUrgent) logPurge(context, db, chosen, reason);
+    if (isUrgent) logPurge(context, changesText(db, chosen), reason);
     count += chosen.length;
   }
   return count;
 }
 
-function logPurge(
-  { logger }: Context,
-  db: DbState,
-  purged: readonly Undoable[],
-  reason: PurgeReason,
-): void {
+function changesText(db: DbState, purged: readonly Undoable[]): string {
   const ids = purged.slice(0, NAMED).map(({ id }) => id);
   const more = purged.length > NAMED ? ` and ${purged.length - NAMED} more` : '';
-  logger[reason === 'a disk is full' ? 'warn' : 'info'](
-    'MND',
-    `purged change ${ids.join(', ')}${more} of ${db.name}, which can no longer be undone: ${reason}`,
-  );
+  return `change ${ids.join(', ')}${more} of ${db.name}, which can no longer be undone`;
 }
 
 /** Adds the vgroups to which splits and restores have copied the rows of `sources`. */

@@ -36,7 +36,7 @@ test.each([
   expect(result).toMatchObject(expected);
 });
 
-test('a full disk refuses the changes that reach one of its vgroups, while it is online', async () => {
+test('a short disk refuses the changes that reach one of its vgroups, while it is online', async () => {
   const catalog = await SampleCatalog.open();
   const { harness } = catalog;
   const begin = (...vgIds: number[]) => catalog.mnode.feed.beginUndoable({ ...CHANGE, vgIds });
@@ -44,7 +44,10 @@ test('a full disk refuses the changes that reach one of its vgroups, while it is
   second.load = { ...second.load, disk: 100 };
   await harness.report(second);
   expect(await begin(2)).toMatchObject({ kind: 'listed' });
-  expect(await begin(2, 3)).toEqual({ kind: 'refused', reason: 'the disk of dnode 2 is full' });
+  expect(await begin(2, 3)).toEqual({
+    kind: 'refused',
+    reason: 'the disk of dnode 2 has less than minimalDataDirGB free',
+  });
   second.isUp = false;
   await harness.run(15);
   expect(await begin(2, 3)).toMatchObject({ kind: 'listed' });

@@ -18,10 +18,10 @@ export function undoRefusal(context: Context, vgIds: readonly number[]): string 
   if (levelInForce(stateOf(context)) < Level.undo) return 'the cluster is not upgraded yet';
   if (context.config.dropGraceMs === 0) return 'dropGrace is 0';
   for (const vgId of vgIds) {
-    const full = vgroups
+    const short = vgroups
       .find(vgId)
       ?.vgroup.replicas.find((id) => shortages.ofVnode(id, vgId) === Infinity);
-    if (full !== undefined) return `the disk of dnode ${full} is full`;
+    if (short !== undefined) return shortages.causeOn(short, vgId);
   }
   return undefined;
 }

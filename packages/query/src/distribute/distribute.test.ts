@@ -193,7 +193,7 @@ test.each([
   'select ts, dev from st order by v, k',
 ])('a part spills, and closes its files: %s', async (sql) => {
   const fs = new MemoryFileSystem();
-  const scratch = new ScratchDisk({ fs, folder: '/spill', reserveBytes: 0 });
+  const scratch = new ScratchDisk({ fs, folder: '/spill', minimum: { bytes: 0 } });
   const tight = new PartsRunner(worldOf(1, 3, 6000, { memoryBudgetBytes: 400_000 }), scratch);
   const roomy = new PartsRunner(worldOf(1, 3, 6000, { memoryBudgetBytes: 64 << 20 }));
   const rows = await tight.rows((await tight.distribute(await tight.plan(sql)))!);

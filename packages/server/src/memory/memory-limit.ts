@@ -2,6 +2,7 @@
 import {
   PAGE_BYTES,
   ResourcePool,
+  freeMinimumOf,
   memoryCaps,
   parameters,
   systemResources,
@@ -69,10 +70,13 @@ export function createPool(config: Config, httpThreads: number): ResourcePool {
 
 /** Returns where queries keep their temporary files. */
 export function spillFolderOf(config: Config): SpillFolder {
-  const { dataDir, tempDir, minimalTmpDirGB } = config;
+  const { dataDir, tempDir } = config;
   const folder = tempDir === parameters.tempDir.default ? `${dataDir}/tmp` : tempDir;
-  const dataReserveBytes = config.minimalDataDirGB * GIB;
-  return { folder, reserveBytes: minimalTmpDirGB * GIB, dataReserveBytes };
+  return {
+    folder,
+    minimum: freeMinimumOf(config, 'minimalTmpDirGB'),
+    dataMinimum: freeMinimumOf(config, 'minimalDataDirGB'),
+  };
 }
 
 /** Bytes that one query may hold at the coordinator, and in each fragment. */

@@ -168,6 +168,11 @@ export class MemoryFileSystem implements FileSystem {
     return Math.min(this.free, Math.max(0, this.#unusedBytes() - this.#uncommittedBytes));
   }
 
+  /** Returns 0, for an unknown size, unless it has a `capacity`. */
+  totalBytes(): number {
+    return this.capacity === Infinity ? 0 : this.capacity;
+  }
+
   ownBytes(path: string): number {
     const root = normal(path);
     const inside = new Set<Entry>();

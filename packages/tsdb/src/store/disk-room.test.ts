@@ -63,7 +63,7 @@ class Rig {
 
   makeShort(): void {
     this.leaveFree(100 * KIB);
-    diskAccountOf(this.fs, '/v').minimalFreeBytes = 1000 * KIB;
+    diskAccountOf(this.fs, '/v').setMinimum({ bytes: 1000 * KIB });
   }
 
   run(seconds = 1): void {

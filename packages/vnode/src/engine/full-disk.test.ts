@@ -23,7 +23,7 @@ function* readAll(_fragment: object, scan: Scan): RunningFragment {
 }
 
 function start(fs: FaultyFileSystem): Promise<EngineClient> {
-  diskAccountOf(fs, '/data').minimalFreeBytes = 1000;
+  diskAccountOf(fs, '/data').setMinimum({ bytes: 1000 });
   return startLocalEngine({
     place: { fs, dataDir: '/data', keepDropped: true },
     clock,

@@ -18,7 +18,7 @@ function disk(dataDir: string): VnodePlace {
 
 beforeEach(() => {
   fs = new FaultyFileSystem(new MemoryFileSystem());
-  diskAccountOf(fs, '/').minimalFreeBytes = 100;
+  diskAccountOf(fs, '/').setMinimum({ bytes: 100 });
   free = { '/a': 1000, '/b': 2000 };
   fs.freeBytes = (path) => free[path]!;
   fs.makeFolder('/a');

@@ -52,7 +52,7 @@ test.each([
 ])('a drop with vnodeBak %s and %i of 1000 reserved bytes keeps %j', (keepDropped, free, kept) => {
   const { fs, place, names } = open();
   fs.freeBytes = () => free;
-  diskAccountOf(fs, place.dataDir).minimalFreeBytes = 1000;
+  diskAccountOf(fs, place.dataDir).setMinimum({ bytes: 1000 });
   dropVnodeFolder({ ...place, keepDropped }, TWO);
   expect([names('vnode'), names('vnode_bak')]).toEqual([['vnode3'], kept]);
 });

@@ -113,7 +113,7 @@ export const serviceParameters = {
     0.001,
     10000000,
     'server show',
-    'With less free space than this in logDir, log lines are dropped, so that logs do not fill the data disk.',
+    'With less free space than this in logDir, log lines are dropped, so that logs do not fill the data disk. Unless it is set, it is at most 5% of that disk.',
     'GB',
   ),
   minimalTmpDirGB: float(
@@ -121,7 +121,7 @@ export const serviceParameters = {
     0.001,
     10000000,
     'server show',
-    'Free space that queries leave on the disk of tempDir.',
+    'Free space that queries leave on the disk of tempDir. Unless it is set, it is at most 5% of that disk.',
     'GB',
   ),
   minimalDataDirGB: float(
@@ -129,7 +129,7 @@ export const serviceParameters = {
     0.001,
     10000000,
     'server show strict',
-    'A disk with less free space than this gets new vnodes only if no other disk has space, and gives up expired rows and the oldest undos, dropped objects and retained WAL until it has that much. If all its disks have less, a dnode receives no moved vnodes, and new ones only if no other dnode has space. Independently, a disk scores worse in `show scores` from 80% and 90% usage, and a full disk rejects writes until space is freed.',
+    'A disk with less free space than this gets new vnodes only if no other disk has space, and gives up expired rows and the oldest undos, dropped objects and retained WAL until it has that much. Unless it is set, it is at most 10% of each disk. If all its disks have less, a dnode receives no moved vnodes, and new ones only if no other dnode has space. Independently, a disk scores worse in `show scores` from 80% and 90% usage, and a full disk rejects writes until space is freed.',
     'GB',
   ),
   scrubRate: float(

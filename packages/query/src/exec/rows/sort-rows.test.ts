@@ -56,7 +56,7 @@ class Thread {
     batches: readonly Batch[],
     sorting: Omit<Sorting, 'types' | 'shown'>,
   ): AsyncGenerator<Batch> {
-    const options = { fs: this.fs, folder: '/tmp', reserveBytes: MIB };
+    const options = { fs: this.fs, folder: '/tmp', minimum: { bytes: MIB } };
     const disk = new ScratchDisk(options);
     const rows = async function* (): AsyncGenerator<Batch> {
       yield* batches;
