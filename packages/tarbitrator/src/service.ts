@@ -114,11 +114,11 @@ async function startVoting(
     arbitrator.peerLost(event.dnodeId);
   });
   const opened = await transport.start();
-  const timer = setInterval(() => arbitrator.tick(), TICK_MS);
+  const timer = clock.every(TICK_MS, () => arbitrator.tick());
   return {
     port: opened,
     close: async () => {
-      clearInterval(timer);
+      timer.cancel();
       await transport.close();
     },
   };

@@ -121,6 +121,11 @@ export class LocalCluster {
     return repeatUntil(condition, () => this.advance(stepMs));
   }
 
+  /** Lets the dnodes so far reach a program on a port of loopback, such as an arbitrator. */
+  connectTo(port: number): Promise<void> {
+    return this.#network.addProgram(port);
+  }
+
   /** Breaks the connections between two dnodes, and refuses new ones until `heal`. Clients still reach both. */
   cut(a: LocalDnode, b: LocalDnode): void {
     this.#network.setCut(a.port, b.port, true);

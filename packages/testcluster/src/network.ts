@@ -34,6 +34,13 @@ export class Network {
     this.#apply();
   }
 
+  /** Lets the hosts so far reach another program. */
+  async addProgram(port: number): Promise<void> {
+    for (const host of this.#hosts)
+      this.#links.push({ from: host, to: port, cable: await Cable.open(port) });
+    this.#apply();
+  }
+
   routeFrom(host: number): Route {
     return (endPoint) => {
       const port = Number(endPoint.slice(endPoint.lastIndexOf(':') + 1));

@@ -159,7 +159,9 @@ export class ReplicationNetwork {
       // A peer keeps its connection when its address changes, but this may be another arbitrator.
       if (arbitrator !== this.#dialledArbitrator) this.#transport.setPeers(peers);
       this.#dialledArbitrator = arbitrator;
-      this.#transport.setPeers(arbitrator === '' ? peers : [...peers, arbitratorOf(arbitrator)]);
+      this.#transport.setPeers(
+        arbitrator === '' ? peers : [...peers, arbitratorOf(arbitrator, route)],
+      );
     } else if (!(map.isAlone && arbitrator === '') && !this.#isStarting) {
       void this.#start();
     }
@@ -368,8 +370,9 @@ function peerOf({ dnodeId, endPoint }: DnodeAddress, route: Route = directRoute)
  * Returns the arbitrator's address. `tarbitrator` listens on the configured port itself, without
  * `TRANSPORT_OFFSET`, and never opens connections.
  */
-function arbitratorOf(endPoint: string): PeerAddress {
-  return { dnodeId: ARBITRATOR_ID, ...split(endPoint), neverDials: true };
+function arbitratorOf(endPoint: string, route: Route = directRoute): PeerAddress {
+  const { host, port } = split(endPoint);
+  return { dnodeId: ARBITRATOR_ID, ...split(route(`${host}:${port}`)), neverDials: true };
 }
 
 function split(endPoint: string): { readonly host: string; readonly port: number } {
