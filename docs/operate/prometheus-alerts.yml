@@ -21,6 +21,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The disk of {{ $labels.folder }} on {{ $labels.instance }} has less than 10 % free'
+      - alert: TDnodeDiskShort
+        expr: tdnode_disk_shortfall_bytes > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The disk of {{ $labels.folder }} on {{ $labels.instance }} is short of space, so undos and dropped objects are given up'
       - alert: TDnodeDiskErrors
         expr: increase(tdnode_disk_errors_total[10m]) > 0
         labels: { severity: warning }
@@ -58,6 +64,17 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'An engine thread of {{ $labels.instance }} does not respond'
+      - alert: TDnodeThreadStalls
+        expr: rate(tdnode_thread_stall_seconds_sum[5m]) > 0.25
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The {{ $labels.thread }} threads of {{ $labels.instance }} stall for over 15 s a minute'
+      - alert: TDnodeInternalErrors
+        expr: increase(tdnode_internal_errors_total[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has met a bug; its log has the stack'
       - alert: TDnodeNoMnodeLeader
         expr: max by (job) (tdnode_dnode_online) == 0
         for: 1m
@@ -137,13 +154,52 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Over 1 % of the inserts of {{ $labels.job }} take more than 0.5 s'
-      - alert: TDnodeBackupOld
-        expr: min without (instance) (tdnode_backup_age_seconds) > 2 * 86400
-        labels: { severity: warning }
-        annotations:
-          summary: 'The newest backup of {{ $labels.db }} is over two days old'
       - alert: TDnodeCertificateExpires
         expr: tdnode_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.parameter }} of {{ $labels.instance }} expires within 14 days'
+  # `show cluster risks` has the reason and the remedy of each. `log` is the monitor's own database.
+  - name: tdnode-risks
+    rules:
+      - alert: TDnodeSingleCopy
+        expr: max without (instance) (tdnode_database_risk{db!="log",status="loses_all"})
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'One lost disk can destroy the rows of {{ $labels.db }}'
+      - alert: TDnodeNewestRowsAtRisk
+        expr: max without (instance, risk) (tdnode_database_risk{db!="log",status="loses_newest"})
+        for: 15m
+        labels: { severity: info }
+        annotations:
+          summary: 'A failure or a power cut can lose acknowledged rows of {{ $labels.db }}'
+      - alert: TDnodeOutageRisk
+        expr: max without (instance, risk) (tdnode_database_risk{db!="log",status="outage"})
+        for: 15m
+        labels: { severity: info }
+        annotations:
+          summary: 'One failure can stop {{ $labels.db }}'
+      - alert: TDnodeBackupMissing
+        expr: max without (instance) (tdnode_database_risk{db!="log",status="no_backup"})
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.db }} has no backup'
+      - alert: TDnodeBackupUnknown
+        expr: max without (instance) (tdnode_database_risk{db!="log",risk="backup",status="unknown"})
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The backups of {{ $labels.db }} cannot be listed'
+      - alert: TDnodeBackupOld
+        expr: max without (instance) (tdnode_database_risk{status="old_backup"})
+        labels: { severity: warning }
+        annotations:
+          summary: 'The newest backup of {{ $labels.db }} is over two days old, and over twice backupInterval'
+      - alert: TDnodeDiskFillsUp
+        expr: max without (instance) (tdnode_database_risk{status="full_soon"})
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'At the present rate, a disk of {{ $labels.db }} is full within a week'

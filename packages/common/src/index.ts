@@ -250,7 +250,13 @@ export {
   type DbOptionSyntax,
   type SeparateDbOption,
 } from './types/db-option-table.ts';
-export { daysAhead, updateOf, type DbOptions } from './types/db-options.ts';
+export {
+  daysAhead,
+  syncIntervalMs,
+  syncsEachWrite,
+  updateOf,
+  type DbOptions,
+} from './types/db-options.ts';
 export {
   COLUMNS_MAX,
   COLUMN_NAME_MAX,

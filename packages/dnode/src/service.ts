@@ -46,6 +46,7 @@ import {
   type BackupAge,
   type InflowView,
   type ClusterHealth,
+  type DatabaseRisk,
 } from '@tdnode/mnode';
 import { VerifiedCredentials, type TlsOptions, type Route } from '@tdnode/rpc';
 import {
@@ -417,6 +418,11 @@ export class Dnode {
   /** Empty unless the mnode leader is here. */
   get backupAges(): readonly BackupAge[] {
     return this.#mnodes.local?.backupAges() ?? [];
+  }
+
+  /** Empty unless the mnode leader is here. */
+  get risks(): readonly DatabaseRisk[] {
+    return this.#mnodes.local?.risks() ?? [];
   }
 
   /** Undefined unless the mnode leader is here. */

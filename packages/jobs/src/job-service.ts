@@ -17,6 +17,7 @@ import {
   time,
   userTableCount,
   type BackupAge,
+  type BackupTargetState,
   type Context,
   type JobService,
   type VgroupPlace,
@@ -120,6 +121,10 @@ class LeaderJobs implements JobService {
 
   backupAges(): readonly BackupAge[] {
     return this.#backups.ages();
+  }
+
+  backupTarget(): BackupTargetState {
+    return this.#backups.targetState;
   }
 
   archiveNow(db: string, kind: 'forced' | 'last'): Promise<void> {

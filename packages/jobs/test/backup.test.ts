@@ -1,7 +1,7 @@
 /** `backup` and `restore`, with a folder as the target. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { until, refusal, sql, contentsOf } from '@tdnode/testkit';
+import { until, objectsOf, refusal, sql, contentsOf } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { ARCHIVING, backups, clusterWith, fill, newTarget, objectsIn } from './backup-setup.ts';
 
@@ -184,6 +184,23 @@ test('scheduled backups are pruned, and their age is a metric', async () => {
     headers: { authorization: `Basic ${btoa('root:taosdata')}` },
   });
   expect(await metrics.text()).toMatch(/^tdnode_backup_age_seconds\{db="d"\} \d/m);
+});
+
+test('the remedy ends the risk of a missing backup, until another database takes the name', async () => {
+  const { first } = await clusterWith(1, newTarget());
+  const risk = async (): Promise<Record<string, unknown>> =>
+    (await objectsOf(first, 'show cluster risks')).find((row) => row['risk'] === 'backup')!;
+  const create = async (): Promise<void> => {
+    await sql(first, 'create database d');
+    await sql(first, 'create table d.t (ts timestamp, v int)');
+  };
+  await create();
+  await until(async () => expect(await risk()).toMatchObject({ status: 'no_backup', needs: '' }));
+  await sql(first, String((await risk())['remedy']));
+  expect(await risk()).toMatchObject({ status: 'ok', seconds: expect.any(Number), remedy: '' });
+  await sql(first, 'drop database d');
+  await create();
+  expect(await risk()).toMatchObject({ status: 'no_backup', seconds: null });
 });
 
 test('the option vgroups outlasts an undrop, a restore and a restart', async () => {

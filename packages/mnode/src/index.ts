@@ -50,8 +50,9 @@ export {
 export { LogHolds } from './delivery/log-holds.ts';
 export { changeRecord, marksRecord } from './delivery/marks.ts';
 export type { InflowView } from './inflows/inflow-views.ts';
+export type { DatabaseRisk } from './risks/risk.ts';
 export { missingReplicas, type ClusterHealth } from './cluster/health.ts';
-export { type BackupAge, type JobService } from './job-service.ts';
+export { type BackupAge, type BackupTargetState, type JobService } from './job-service.ts';
 export { feedRecords } from './sdb/apply-feed.ts';
 export { applyRecord } from './sdb/apply.ts';
 export { BatchReader, decodeBatch, encodeBatch } from './sdb/batch.ts';

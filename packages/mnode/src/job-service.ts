@@ -7,7 +7,7 @@ import type { AlterDatabase, JobStatement } from '@tdnode/sql';
 import type { VgroupPlace } from './cluster/view.ts';
 import type { Context } from './context.ts';
 
-/** The age of a database's backups, for metrics. */
+/** The age of a database's backups, for metrics and risks. */
 export interface BackupAge {
   readonly db: string;
   /** Seconds since its newest backup was taken. */
@@ -15,6 +15,9 @@ export interface BackupAge {
   /** Seconds since the latest time to which the database can be restored. */
   readonly restoreSeconds: number;
 }
+
+/** `unread`: the mnode leader has not listed the target yet, or cannot. */
+export type BackupTargetState = 'unset' | 'unread' | 'read';
 
 /** The jobs of one leadership term. */
 export interface JobService {
@@ -28,6 +31,8 @@ export interface JobService {
   kill(id: number, session: Session): AdminResult;
   showBackups(session: Session): Promise<AdminResult>;
   backupAges(): readonly BackupAge[];
+  /** Only while it is `read` does a database without an age have no backup. */
+  backupTarget(): BackupTargetState;
   /** See `Context.archiveNow`. */
   archiveNow(db: string, kind: 'forced' | 'last'): Promise<void>;
   /** Throws, naming the job, if one is waiting or running on any of these databases. */

@@ -25,6 +25,7 @@ import type { AlertStore } from './alerts/alert-store.ts';
 import type { DnodeInfo } from './cluster/cluster-context.ts';
 import type { SecretCourier } from './cluster/admission.ts';
 import type { InflowView } from './inflows/inflow-views.ts';
+import type { DatabaseRisk } from './risks/risk.ts';
 import type { ClusterHealth } from './cluster/health.ts';
 import type { Ping } from './cluster/prober.ts';
 import type { LocalRuns } from './cluster/assigned-work.ts';
@@ -136,6 +137,8 @@ export interface Mnode extends MnodeService {
   inflows(): readonly InflowView[];
   /** How old the backups of this cluster are; empty unless this mnode is the leader. */
   backupAges(): readonly BackupAge[];
+  /** The rows of `show cluster risks`; empty unless this mnode is the leader. */
+  risks(): readonly DatabaseRisk[];
   /** Undefined unless this mnode is the leader and has had time to receive all reports. */
   health(): ClusterHealth | undefined;
   /** Undefined if the cluster has other dnodes. Leader only. */

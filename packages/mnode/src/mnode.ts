@@ -80,6 +80,8 @@ import {
 import { otherDnodes, requireDb, requireUser, type Context } from './context.ts';
 import { ChangeSender } from './delivery/change-sender.ts';
 import { executeStatement } from './execute.ts';
+import { databaseRisks } from './risks/database-risks.ts';
+import type { DatabaseRisk } from './risks/risk.ts';
 import { clusterHealth, type ClusterHealth } from './cluster/health.ts';
 import type { BackupAge, OpenJobs } from './job-service.ts';
 import { Leadership } from './leadership.ts';
@@ -286,6 +288,10 @@ class LocalMnode implements Mnode {
 
   backupAges(): readonly BackupAge[] {
     return this.isLeader ? this.#leadership.jobs.backupAges() : [];
+  }
+
+  risks(): readonly DatabaseRisk[] {
+    return this.isLeader ? databaseRisks(this.#context, this.#leadership.jobs) : [];
   }
 
   health(): ClusterHealth | undefined {

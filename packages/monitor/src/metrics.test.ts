@@ -92,6 +92,10 @@ function page(
       { ...NO_TRANSFER_PROGRESS, kind: 'pipe', db: 'd', name: 'p', status: 'failing', lagMs: 2500 },
     ],
     backups: () => [{ db: 'd', backupSeconds: 3600, restoreSeconds: 7 }],
+    risks: () => [
+      { db: 'd', risk: 'power', status: 'loses_newest', seconds: 3, detail: '' },
+      { db: 'd', risk: 'space', status: 'full_soon', seconds: 600, detail: '' },
+    ],
     alerts: () => ({
       rules: [{ db: 'd', alert: 'hot', firing: 2, pending: 1, failures: 3 }],
       targets: [{ target: 'ops', queuedBytes: 300, failures: 4, dropped: 5 }],
@@ -120,6 +124,8 @@ test('a vnode: role, versions, lag, sizes', async () => {
     'tdnode_stream_failing{db="d",table="r"} 1',
     'tdnode_tls_certificate_expiry_timestamp_seconds{parameter="tlsCert"} 5',
     'tdnode_backup_age_seconds{db="d"} 3600',
+    'tdnode_database_risk{db="d",risk="power",status="loses_newest"} 1',
+    'tdnode_database_disk_full_seconds{db="d"} 600',
     'tdnode_backup_restore_point_age_seconds{db="d"} 7',
     'tdnode_alerts{db="d",alert="hot",state="firing"} 2',
     'tdnode_alert_evaluation_failures_total{db="d",alert="hot"} 3',

@@ -5,7 +5,7 @@
 import { mayAccess, release } from '@tdnode/common';
 import type { UserMeta } from '@tdnode/contracts';
 import type { DnodeHealth, TransportTotals, VnodeState } from '@tdnode/dnode';
-import type { ClusterHealth } from '@tdnode/mnode';
+import type { ClusterHealth, DatabaseRisk } from '@tdnode/mnode';
 import type { CertificateValidity } from '@tdnode/rpc';
 import {
   Counter,
@@ -22,6 +22,7 @@ import { registerTransfers, type TransferFigures } from './transfer-metrics.ts';
 import { registerInflows, type InflowFigures } from './inflow-metrics.ts';
 import { registerMemory } from './memory-metrics.ts';
 import type { MemoryReport } from './memory-report.ts';
+import { registerRisks } from './risk-metrics.ts';
 import { latencyBounds, type StatementMeter } from './statement-meter.ts';
 import { registerTransports } from './transport-metrics.ts';
 import { registerVnodes } from './vnode-metrics.ts';
@@ -62,6 +63,8 @@ export interface MetricsSources {
   mnodeDamagedFiles(): number;
   /** Empty unless the mnode leader is here. */
   backups(): readonly BackupGauges[];
+  /** Empty unless the mnode leader is here. */
+  risks(): readonly DatabaseRisk[];
   /** Empty unless the mnode leader is here. */
   alerts(): AlertFigures;
   /** The TLS certificates in use; empty without TLS. */
@@ -156,6 +159,7 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
   const fillPipes = registerTransfers(registry, 'pipe');
   const fillInflows = registerInflows(registry);
   const fillBackups = registerBackups(registry);
+  const fillRisks = registerRisks(registry);
   const fillAlerts = registerAlerts(registry);
   const fillMemory = registerMemory(registry);
   const fillTransports = registerTransports(registry);
@@ -171,6 +175,7 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
     fillPipes(transfers);
     fillInflows(visibleTo(user, sources.inflows(), 'read'));
     fillBackups(visibleTo(user, sources.backups()));
+    fillRisks(visibleTo(user, sources.risks()));
     fillAlerts({ ...alerts, rules: visibleTo(user, alerts.rules, 'read') });
     fillHealth(
       sources.health(),

@@ -2,6 +2,7 @@ import {
   diskAccountOf,
   dnodeOf,
   errorMessageOf,
+  syncIntervalMs,
   type Clock,
   type CorruptionError,
   type DbOptions,
@@ -79,11 +80,6 @@ export interface VnodeServices {
  * vnodes share a timer.
  */
 const SYNC_STEP_MS = 1000;
-/**
- * The delay of background syncs if `fsync` is 0. That setting means a sync before each
- * acknowledgement only with `walLevel` 2.
- */
-const BACKGROUND_SYNC_MS = 1000;
 
 /** The subfolders of a vnode's folder. */
 export const VNODE_FOLDERS = ['wal', 'meta', 'tsdb'] as const;
@@ -352,7 +348,7 @@ export class Vnode {
   /** Schedules a sync of the WAL within the database's `fsync` time. */
   syncSoon(): void {
     if (this.#syncDue !== Infinity) return;
-    const wait = this.options.fsync || BACKGROUND_SYNC_MS;
+    const wait = syncIntervalMs(this.options);
     const step = Math.min(wait, SYNC_STEP_MS);
     this.#syncDue = Math.floor((this.clock.monotonic() + wait) / step) * step;
   }

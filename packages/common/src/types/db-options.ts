@@ -57,3 +57,19 @@ export function daysAhead({ days, future = 0 }: Pick<DbOptions, 'days' | 'future
 export function updateOf(options: Pick<DbOptions, 'update' | 'alteredUpdate'>): number {
   return options.alteredUpdate ?? options.update;
 }
+
+/** The sync interval of `fsync 0` without `walLevel 2`. */
+const BACKGROUND_SYNC_MS = 1000;
+
+/** Returns how long a write to the WAL may wait for a sync in the background. */
+export function syncIntervalMs({ fsync }: Pick<DbOptions, 'fsync'>): number {
+  return fsync || BACKGROUND_SYNC_MS;
+}
+
+/** Whether each write is synced before it is acknowledged. */
+export function syncsEachWrite({
+  walLevel,
+  fsync,
+}: Pick<DbOptions, 'walLevel' | 'fsync'>): boolean {
+  return walLevel === 2 && fsync === 0;
+}

@@ -9,7 +9,7 @@ test.for([
   ['master,unsynced', 1, 'electing', [1]],
   ['master offline', 2, 'readOnly', [0]],
   ['master slave,master syncing', 1, 'lastCopy', [1]],
-  ['master,master', 1, 'single', [0, 1]],
+  ['master,master', 1, undefined, []],
   ['master slave offline', 2, 'missing', [0]],
   ['master slave slave', 2, undefined, []],
 ] as const)('vgroups %j with quorum %i', ([roles, quorum, risk, vgIds]) => {

@@ -1,12 +1,12 @@
-/** Which databases cannot serve requests, lack replicas or have a single copy. Pure. */
+/** Which databases cannot serve requests or lack replicas now. Pure. */
 import type { ClusterState, Vnode } from './cluster-state.ts';
 
 /**
  * Worst first. `electing` has no master although all replicas are online and intact, as when a
- * vgroup is new. `lastCopy` has several replicas and one in sync, `missing` has more in sync but not
- * all, and `single` has only one.
+ * vgroup is new. `lastCopy` has several replicas and one in sync, and `missing` has more in sync but
+ * not all.
  */
-const RISKS = ['unavailable', 'readOnly', 'electing', 'lastCopy', 'missing', 'single'] as const;
+const RISKS = ['unavailable', 'readOnly', 'electing', 'lastCopy', 'missing'] as const;
 
 /** A database with the worst state of its vgroups. */
 export interface DatabaseRisk {
@@ -29,9 +29,8 @@ function riskOf(
       : 'electing';
   const inSync = replicas.filter(({ role }) => role === 'master' || role === 'slave').length;
   if (inSync < quorum) return 'readOnly';
-  if (replica === 1) return 'single';
-  if (inSync === 1) return 'lastCopy';
-  return inSync < replica ? 'missing' : undefined;
+  if (inSync >= replica) return undefined;
+  return inSync === 1 ? 'lastCopy' : 'missing';
 }
 
 /** Worst first; databases without a risk or without vgroups are left out. */

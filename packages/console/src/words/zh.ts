@@ -4,6 +4,7 @@ import { durationZh } from './duration.ts';
 import type { Words } from './en.ts';
 import { importZh } from './import.ts';
 import { operationsZh } from './operations.ts';
+import { risksZh } from './risks.ts';
 import { startZh } from './start.ts';
 import { supertableZh } from './supertable.ts';
 import { transfersZh } from './transfers.ts';
@@ -474,6 +475,7 @@ export const zh: Words = {
       view: '视图',
     },
   },
+  risks: risksZh,
   availability: {
     title: '可用性',
     headline: (count) => `${count} 个数据库不可用`,
@@ -483,8 +485,6 @@ export const zh: Words = {
     missing: (db) => `${db} 有副本缺失或未同步。`,
     lastCopy: (db) => `${db} 只剩一个已同步的副本。`,
     vgroups: (ids, all) => `共 ${all} 个 vgroup，${ids.length} 个受影响（ID ${ids.join('、')}）。`,
-    single: (dbs) =>
-      `只有一个副本（replica 1）：${dbs.join('、')}。所在 dnode 停机时数据不可用，磁盘损坏时数据会丢失。有三个 dnode 时，可执行“alter database … replica 3 quorum 2”。`,
   },
   people: {
     user: '用户',

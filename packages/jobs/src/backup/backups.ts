@@ -21,6 +21,7 @@ import {
   stateOf,
   userRecords,
   type BackupAge,
+  type BackupTargetState,
   type Context,
   type VgroupPlace,
 } from '@tdnode/mnode';
@@ -59,6 +60,7 @@ export class Backups {
    * name.
    */
   readonly #automatic = new Map<string, { readonly job: ListedJob; readonly startedAt: number }>();
+  #isTargetUnset = false;
   #isTicking = false;
   #tickAt = 0;
   #archivedAt = -Infinity;
@@ -84,12 +86,25 @@ export class Backups {
     });
   }
 
+  /** Whether `ages` is complete. */
+  get targetState(): BackupTargetState {
+    if (this.#isTargetUnset) return 'unset';
+    return this.#known === undefined ? 'unread' : 'read';
+  }
+
   /** Returns the backup ages of the existing databases that have a backup. */
   ages(): BackupAge[] {
     const { newest = [], archives } = this.#known ?? {};
     const secondsSince = (time: number): number => (this.#context.clock.now() - time) / 1000;
+    const { clusterId, dbs } = stateOf(this.#context);
+    // A backup of a dropped database does not protect the new one that has its name.
+    const isOfCurrent = (name: string, { dbId }: DatabaseBackup): boolean => {
+      const db = dbs.get(name);
+      // Backups of the first releases have no id.
+      return db !== undefined && (dbId === undefined || dbId === databaseId(clusterId, db));
+    };
     return [...newest]
-      .filter(([db]) => stateOf(this.#context).dbs.has(db))
+      .filter(([db, backup]) => isOfCurrent(db, backup))
       .map(([db, { takenAt }]) => ({
         db,
         backupSeconds: secondsSince(takenAt),
@@ -240,6 +255,7 @@ export class Backups {
     const { config, clock } = this.#context;
     const { intervalMs, walIntervalMs } = config.backup;
     const store = await (this.#target ??= config.backup.openTarget());
+    this.#isTargetUnset = store === undefined;
     if (store === undefined && intervalMs === 0 && walIntervalMs === 0) return;
     const { archives, clusterTakenAt, newest, savedIds } = await this.#load();
     if (intervalMs > 0 && clock.now() - clusterTakenAt >= intervalMs)

@@ -9,8 +9,9 @@ import { followsMnodes } from '../cluster/monitor-replicas.ts';
 import { maxReplicas } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
 
-const SAFE_REPLICA = 3;
-const SAFE_QUORUM = 2;
+/** With these options, a database loses neither rows nor service with any one host. */
+export const SAFE_REPLICA = 3;
+export const SAFE_QUORUM = 2;
 /** A warning must fit in an HTTP header, also if its names are percent-encoded. */
 const NAMED_DATABASES_MAX = 8;
 

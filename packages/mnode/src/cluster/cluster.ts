@@ -38,11 +38,13 @@ import { RepairTimer } from './repair-timer.ts';
 import { streamDefinitions } from './stream-assignment.ts';
 import { TableMemory } from './table-memory.ts';
 import { MNODE_VGID, unavailabilityOf, findVgroup, lostOn, type ClusterView } from './view.ts';
+import { DiskForecasts } from '../risks/disk-forecast.ts';
 import { Shortages } from '../shortage/shortages.ts';
 
 export class Cluster implements ClusterView {
   readonly liveness: Liveness;
   readonly shortages: Shortages;
+  readonly diskForecasts = new DiskForecasts();
   readonly tableMemory: TableMemory;
   readonly self: number;
   readonly admission: AdmissionController;
@@ -164,6 +166,7 @@ export class Cluster implements ClusterView {
       this.#logLostVgroups(dnode.id);
     }
     const horizons = this.shortages.onReport(sdb.state, dnode.id, report, clock.monotonic());
+    this.diskForecasts.onReport(dnode.id, report.disks ?? [], clock.monotonic());
     this.#runner.noteReport(report.vnodes);
     // A new mnode can join vgroup 1 once its dnode has reported it, so planning runs at the next
     // tick instead of the next interval.
@@ -291,6 +294,7 @@ export class Cluster implements ClusterView {
       this.admission.tick();
       this.#watchConnections(now);
       this.#probeSilent(now);
+      this.diskForecasts.keepOnly(this.state.dnodes);
       await this.#dropExpired(now);
       // A dnode that has not reported yet looks offline, so a move to it would be abandoned.
       if (!this.isAwaitingReports) await this.#runner.tick();

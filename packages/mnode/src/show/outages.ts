@@ -8,14 +8,14 @@ import {
   type BalanceDnode,
 } from '../balance/eligibility.ts';
 import { requireDnode } from '../catalog/dnodes.ts';
+import { MONITOR_DATABASE } from '../cluster/monitor-replicas.ts';
 import { replicaGroups, type ReplicaGroup } from '../cluster/replica-groups.ts';
+import { arbitratorOf, dnodesByZone, groupName, servingGroups } from '../cluster/serving-groups.ts';
 import { riskOf, type Outage, type Risk } from '../cluster/survival.ts';
 import { MNODE_VGID, balanceDnodes, findVgroup } from '../cluster/view.ts';
 import { requireLevel, requireUser, stateOf, type Context } from '../context.ts';
-import { shownRoleOf } from '../feed/log-filler.ts';
-import { isHidden } from '../sdb/db-state.ts';
+import { outageCosts, type GroupCost } from '../risks/group-costs.ts';
 import { marksOf } from '../sdb/dnode-marks.ts';
-import type { SdbState } from '../sdb/state.ts';
 import { int, rowsResult, smallint, text, type Cell } from './rows.ts';
 
 const LIST_CHARACTERS = 1024;
@@ -109,7 +109,10 @@ const zoneColumns = [
   text('reason', 128),
 ];
 
-/** For each zone, one row per vgroup that would not survive its loss, or one row if all would. */
+/**
+ * For each zone, one row per vgroup that would stop or lose rows with it. If none would stop, the
+ * zone is safe to lose and has one row, whose reason names the rows that are at risk all the same.
+ */
 export function showClusterZones(context: Context, session: Session): AdminResult {
   requireLevel(context, Level.dnodeMarks, 'show cluster zones');
   const state = stateOf(context);
@@ -122,21 +125,27 @@ export function showClusterZones(context: Context, session: Session): AdminResul
   };
   const rows = dnodesByZone(state).flatMap((dnodeIds): Cell[][] => {
     const zone = [marksOf(state, dnodeIds[0]!).zone, listOf(dnodeIds)];
-    const risks = risksOf(groups, { dnodeIds, isPlanned: false, arbitrator });
-    if (risks.length === 0) return [[...zone, 'yes', 0, '', '']];
-    return risks.map((risk) => [...zone, 'no', risk.vgId, shownDb(risk.vgId), riskText(risk)]);
+    const outage = { dnodeIds, isPlanned: false, arbitrator };
+    const costs = groups.flatMap((group) => outageCosts(group, outage));
+    if (costs.length === 0) return [[...zone, 'yes', 0, '', '']];
+    const isSafe = costs.every(({ cost }) => cost !== 'outage');
+    const listed = isSafe ? [summaryOf(costs)] : costs;
+    return listed.map(({ group: { vgId }, reason }) => [
+      ...zone,
+      isSafe ? 'yes' : 'no',
+      vgId,
+      shownDb(vgId),
+      reason,
+    ]);
   });
   return rowsResult(zoneColumns, rows);
 }
 
-/** A dnode without a label is a zone of its own. */
-function dnodesByZone(state: SdbState): number[][] {
-  const zones = new Map<string | number, number[]>();
-  for (const id of state.dnodes.keys()) {
-    const key = marksOf(state, id).zone || id;
-    zones.set(key, [...(zones.get(key) ?? []), id]);
-  }
-  return [...zones.values()];
+/** Names a user's vgroup rather than the monitor's, and counts the others. */
+function summaryOf(costs: readonly GroupCost[]): GroupCost {
+  const named = costs.find(({ group }) => group.db !== MONITOR_DATABASE) ?? costs[0]!;
+  const more = costs.length > 1 ? `; ${costs.length - 1} more at risk` : '';
+  return { ...named, reason: named.reason + more };
 }
 
 interface GroupRisk extends Risk {
@@ -151,23 +160,7 @@ function risksOf(groups: readonly ReplicaGroup[], outage: Outage): GroupRisk[] {
 }
 
 function riskText({ vgId, reason }: GroupRisk): string {
-  return `${vgId === MNODE_VGID ? 'the mnode' : `vgroup ${vgId}`} ${reason}`;
-}
-
-/** The groups that clients use. A replica that lacks the WAL which they still read is not in sync. */
-function servingGroups(context: Context): ReplicaGroup[] {
-  return replicaGroups(context.cluster).flatMap((group) => {
-    const place = findVgroup(stateOf(context), group.vgId);
-    if (place === undefined) return [group];
-    if (isHidden(place.vgroup)) return [];
-    const inSync = group.inSync.filter((id) => shownRoleOf(context, place, id) !== 'syncing');
-    return [{ ...group, inSync }];
-  });
-}
-
-function arbitratorOf(context: Context): Outage['arbitrator'] {
-  if (context.config.cluster.arbitrator === '') return 'none';
-  return context.arbitratorSince() === undefined ? 'offline' : 'online';
+  return `${groupName(vgId)} ${reason}`;
 }
 
 function listOf(ids: readonly number[]): string {

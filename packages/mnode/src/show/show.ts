@@ -25,6 +25,7 @@ import { showInflows } from '../inflows/inflow-statements.ts';
 import { showTokens } from './tokens.ts';
 import * as cluster from './cluster.ts';
 import { explainPrivileges } from './explain-privileges.ts';
+import { showClusterRisks } from './cluster-risks.ts';
 import { showClusterSpace } from './cluster-space.ts';
 import { showUserUsage } from './user-usage.ts';
 
@@ -67,6 +68,8 @@ export const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   'cluster alive': cluster.showClusterAlive,
   'cluster balance': forUser(showClusterBalance),
   'cluster moves': forUser(showClusterMoves),
+  'cluster risks': (context, _statement, session, { jobs }) =>
+    showClusterRisks(context, session, jobs),
   'cluster space': showClusterSpace,
   'cluster disks': showClusterDisks,
   'cluster dnodes': showClusterDnodes,

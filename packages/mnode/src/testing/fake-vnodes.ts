@@ -293,6 +293,7 @@ export function noJobs(): JobService {
     kill: refuse,
     showBackups: refuse,
     backupAges: () => [],
+    backupTarget: () => 'unset',
     archiveNow: async () => {},
     requireIdle: () => {},
     databaseRenamed: async () => {},

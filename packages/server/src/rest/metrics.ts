@@ -87,6 +87,7 @@ export function metricsSource(
     transfers: () => transferFigures(dnode, core.transferRuns),
     inflows: () => dnode.inflows,
     backups: () => dnode.backupAges,
+    risks: () => dnode.risks,
     alerts: () => alertFigures(dnode),
     work: async () => {
       const listed = await waitAtMost(WORKER_WAIT_MS, work.list());

@@ -93,6 +93,7 @@ export type ShowWhat =
   | 'cluster balance'
   | 'cluster moves'
   | 'cluster disks'
+  | 'cluster risks'
   | 'cluster space'
   | 'cluster settings'
   | 'cluster dnodes'

@@ -150,6 +150,7 @@ const contextual = [
   'resume',
   'revoke',
   'right',
+  'risks',
   'rows',
   'schema_lock',
   'schema_locks',

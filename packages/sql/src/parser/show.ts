@@ -78,7 +78,7 @@ type ShowStatement =
 
 /**
  * show ::= 'show' (create | user | tags | (name '.')? ('comments' | 'schema_locks' | 'tsmas' | 'ttls') | 'cluster'
- * ('alive' | 'balance' | 'disks' | 'dnodes' | 'maintenance' word? | 'moves' | 'space' | 'streams' | 'vnodes' | 'zones')? | 'alerts'
+ * ('alive' | 'balance' | 'disks' | 'dnodes' | 'maintenance' word? | 'moves' | 'risks' | 'space' | 'streams' | 'vnodes' | 'zones')? | 'alerts'
  * | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'pipes' | privileges | 'sources'
  * | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')?
  * ofDatabase | indexes | recordedList)
@@ -234,7 +234,7 @@ function parseViews(cursor: Cursor, start: number, db: string | undefined): ast.
 function parseShowCluster(cursor: Cursor, start: number): ast.Show {
   if (cursor.kind === TokenKind.END || cursor.kind === TokenKind.SEMICOLON)
     return plainShow(cursor, start, 'cluster');
-  for (const word of ['alive', 'balance', 'disks', 'moves', 'space', 'zones'] as const) {
+  for (const word of ['alive', 'balance', 'disks', 'moves', 'risks', 'space', 'zones'] as const) {
     if (!cursor.atWord(word)) continue;
     cursor.next();
     return plainShow(cursor, start, `cluster ${word}`);

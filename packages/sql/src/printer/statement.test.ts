@@ -156,6 +156,7 @@ test.each([
   'show cluster moves',
   'show cluster disks',
   'show cluster space',
+  'show cluster risks',
   'show user databases',
   "show views.views like 'a%'",
   'create or replace view d.v (a, `B`) as select x, y from t',

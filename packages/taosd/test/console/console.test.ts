@@ -524,8 +524,15 @@ test('a skewed database is balanced by a job, its backup is listed, and its outa
   await sql(dnode, 'backup database d');
   await page.getByRole('button', { name: 'Refresh' }).click();
   await page.getByRole('group', { name: 'Backups' }).getByText('complete').waitFor();
+  await page.getByRole('link', { name: 'Cluster' }).click();
+  const risks = page.getByRole('group', { name: 'What is at risk' });
+  await risks.getByRole('button', { name: 'loses all rows' }).click();
+  await page.getByText('It needs 1 more dnode').waitFor();
+  await risks.getByRole('button', { name: 'loses last 3 seconds' }).click();
+  await page.getByRole('button', { name: 'Mend d' }).click();
+  await confirm(page, 'Mend d');
+  await page.getByText('each write is synced before it is acknowledged').waitFor();
   await page.getByRole('link', { name: 'Health' }).click();
-  await page.getByText('Only one copy (replica 1): d.').waitFor();
   await second.stop();
   await page.getByText(/^d is unavailable.* 1 of 2/u).waitFor();
   await page.getByRole('link', { name: 'Cluster' }).click();

@@ -40,7 +40,12 @@ const HEALTHY: Series = {
   [QUICK_INSERTS]: '0+100x20',
   'tdnode_statement_duration_seconds_bucket{kind="insert",le="1"}': '0+100x20',
   'tdnode_statement_duration_seconds_bucket{kind="insert",le="+Inf"}': '0+100x20',
-  tdnode_backup_age_seconds: '90000x20',
+  tdnode_disk_shortfall_bytes: '0x20',
+  tdnode_thread_stall_seconds_sum: '0+1x20',
+  tdnode_internal_errors_total: '1x20',
+  'tdnode_database_risk{db="d",risk="host",status="ok"}': '1x20',
+  'tdnode_database_risk{db="d",risk="space",status="unknown"}': '1x20',
+  'tdnode_database_risk{db="log",risk="power",status="loses_newest"}': '1x20',
   tdnode_tls_certificate_expiry_timestamp_seconds: '9000000x20',
 };
 
@@ -49,12 +54,15 @@ const FAULTS: Readonly<Record<string, Series>> = {
   TDnodeDiskDown: { 'tdnode_disk_state{state="stalled"}': '1x20' },
   TDnodeDiskFull: { 'tdnode_disk_state{state="full"}': '1x20' },
   TDnodeDiskAlmostFull: { tdnode_disk_free_bytes: '9x20' },
+  TDnodeDiskShort: { tdnode_disk_shortfall_bytes: '5x20' },
   TDnodeDiskErrors: { tdnode_disk_errors_total: '3x19 4' },
   TDnodeDiskSlow: { tdnode_disk_sync_seconds_total: '0+40x20' },
   TDnodeScrapeFails: { 'up{job="tdnode"}': '0x20' },
   TDnodeDnodeOffline: { 'tdnode_dnode_status{status="offline"}': '1x20' },
   TDnodePeerUnreachable: { tdnode_peer_reachable: '0x20' },
   TDnodeEngineSilent: { 'tdnode_vnode_responding{vgroup="3"}': '0x20' },
+  TDnodeThreadStalls: { tdnode_thread_stall_seconds_sum: '0+20x20' },
+  TDnodeInternalErrors: { tdnode_internal_errors_total: '1x19 2' },
   TDnodeNoMnodeLeader: { tdnode_dnode_online: '0x20' },
   TDnodeMnodesMissing: { tdnode_mnode_missing_replicas: '1x20' },
   TDnodeNoVgroupLeader: { tdnode_vgroup_has_leader: '0x20' },
@@ -71,9 +79,19 @@ const FAULTS: Readonly<Record<string, Series>> = {
   TDnodeInflowDegraded: { 'tdnode_inflow_status{status="degraded"}': '1x20' },
   TDnodeWritesRefused: { tdnode_memory_refused_writes_total: '1x19 2' },
   TDnodeInsertsSlow: { [QUICK_INSERTS]: '0+90x20' },
-  TDnodeBackupOld: { tdnode_backup_age_seconds: '200000x20' },
   TDnodeCertificateExpires: { tdnode_tls_certificate_expiry_timestamp_seconds: '90000x20' },
+  TDnodeSingleCopy: atRisk('disk', 'loses_all'),
+  TDnodeNewestRowsAtRisk: atRisk('power', 'loses_newest'),
+  TDnodeOutageRisk: atRisk('host', 'outage'),
+  TDnodeBackupMissing: atRisk('backup', 'no_backup'),
+  TDnodeBackupUnknown: atRisk('backup', 'unknown'),
+  TDnodeBackupOld: atRisk('backup', 'old_backup'),
+  TDnodeDiskFillsUp: atRisk('space', 'full_soon'),
 };
+
+function atRisk(risk: string, status: string): Series {
+  return { [`tdnode_database_risk{db="e",risk="${risk}",status="${status}"}`]: '1x20' };
+}
 
 function promtool(context: TestContext, ...words: string[]): void {
   const { error, status, stdout, stderr } = spawnSync('promtool', words, { encoding: 'utf8' });

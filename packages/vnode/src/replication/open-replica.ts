@@ -1,5 +1,6 @@
 import {
   electionTicksOf,
+  syncsEachWrite,
   systemRandom,
   type Clock,
   type DbOptions,
@@ -68,8 +69,8 @@ export function replicationWithoutTransport(dnodeId: number): ReplicationService
  * When a record counts as persisted: once synced with `walLevel 2` and `fsync 0`, otherwise once
  * written to the operating system.
  */
-export function durabilityOf({ walLevel, fsync }: DbOptions): ReplicaOptions['durability'] {
-  return walLevel === 2 && fsync === 0 ? 'synced' : 'written';
+export function durabilityOf(options: DbOptions): ReplicaOptions['durability'] {
+  return syncsEachWrite(options) ? 'synced' : 'written';
 }
 
 /** The parts of a vnode that its replica uses. */

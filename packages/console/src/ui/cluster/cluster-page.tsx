@@ -19,6 +19,7 @@ import { EventList } from './event-list.tsx';
 import { IngestLine } from './ingest-line.tsx';
 import { OwnView } from './own-view.tsx';
 import { Placement } from './placement.tsx';
+import { Risks } from './risks.tsx';
 import { DnodeCards } from './dnode-cards.tsx';
 import { DiskSpace } from './disk-space.tsx';
 
@@ -87,6 +88,7 @@ export function ClusterPage({ live, session, onSample }: SampleProps) {
         <Placement state={state} variables={variables} />
         {errorMessage !== '' && <p class="trouble">{words.cluster.noVariables(errorMessage)}</p>}
       </div>
+      {hasData && <Risks session={session} isRoot={isRoot} />}
       <DiskSpace session={session} />
     </div>
   );

@@ -1,0 +1,66 @@
+/** The texts of the panel of risks, in both languages. The keys are the values of `show cluster risks`. */
+import { durationEn, durationZh } from './duration.ts';
+
+export const risksEn = {
+  title: 'What is at risk',
+  database: 'Database',
+  empty: 'There is no database yet.',
+  kinds: {
+    host: 'Lost host',
+    zone: 'Lost zone',
+    disk: 'Lost disk',
+    power: 'Power cut',
+    backup: 'Backup',
+    space: 'Disk space',
+  },
+  statuses: {
+    ok: 'ok',
+    unknown: 'not known',
+    empty: 'no tables',
+    outage: 'would stop',
+    loses_newest: 'loses newest rows',
+    loses_all: 'loses all rows',
+    no_backup: 'no backup',
+    old_backup: 'old',
+    full_soon: 'full soon',
+    full: 'full',
+  },
+  losesLast: (ms: number) => `loses last ${durationEn(ms)}`,
+  age: (ms: number) => `${durationEn(ms)} old`,
+  fullIn: (ms: number) => `full in ${durationEn(ms)}`,
+  needs: (what: string) => `It needs ${what}.`,
+  mend: 'Mend …',
+  mendTitle: (db: string) => `Mend ${db}`,
+};
+
+export const risksZh: typeof risksEn = {
+  title: '数据风险',
+  database: '数据库',
+  empty: '还没有数据库。',
+  kinds: {
+    host: '主机故障',
+    zone: '可用区故障',
+    disk: '磁盘损坏',
+    power: '断电',
+    backup: '备份',
+    space: '磁盘空间',
+  },
+  statuses: {
+    ok: '正常',
+    unknown: '未知',
+    empty: '没有表',
+    outage: '服务中断',
+    loses_newest: '丢失最新数据',
+    loses_all: '丢失全部数据',
+    no_backup: '没有备份',
+    old_backup: '已过旧',
+    full_soon: '即将写满',
+    full: '已满',
+  },
+  losesLast: (ms) => `丢失最后 ${durationZh(ms)}`,
+  age: (ms) => `${durationZh(ms)}前`,
+  fullIn: (ms) => `${durationZh(ms)}后写满`,
+  needs: (what) => `需要：${what}。`,
+  mend: '修复…',
+  mendTitle: (db) => `修复 ${db}`,
+};

@@ -1,0 +1,143 @@
+/** Judges what a lost host, zone or disk, and a power cut, would cost a database now. Pure. */
+import { syncIntervalMs, syncsEachWrite, type DbOptions } from '@tdnode/common';
+import { printName } from '@tdnode/sql';
+import { SAFE_REPLICA } from '../catalog/replica-warnings.ts';
+import type { ServingGroup } from '../cluster/serving-groups.ts';
+import type { Outage } from '../cluster/survival.ts';
+import { diskCosts, outageCosts, restartCosts, type GroupCost } from './group-costs.ts';
+import { lackingDnodes, lackingOptions, lackingZones, type Host } from './replica-mends.ts';
+import { COSTS, type Mend, type Verdict } from './risk.ts';
+
+/** A database with the cluster around it. */
+export interface LossFacts {
+  readonly db: string;
+  readonly options: Pick<DbOptions, 'replica' | 'quorum' | 'walLevel' | 'fsync'>;
+  readonly vgroups: readonly ServingGroup[];
+  /** No statement runs without them, so their losses are those of every database. */
+  readonly mnodes: ServingGroup;
+  readonly numOfMnodes: number;
+  readonly arbitrator: Outage['arbitrator'];
+  readonly hosts: readonly Host[];
+}
+
+/** A cost, with the failure that has it. */
+interface Finding extends GroupCost {
+  /** Words to follow "without". */
+  readonly lost: string;
+}
+
+/** The dnodes of one zone, and the words for it. */
+export interface Zone {
+  readonly name: string;
+  readonly dnodeIds: readonly number[];
+}
+
+/** If the worst one of its dnodes is down or cut off. */
+export function hostVerdict(facts: LossFacts): Verdict {
+  const { arbitrator } = facts;
+  const findings = groupsOf(facts).flatMap((group) =>
+    group.voters.flatMap((id) => {
+      const costs = outageCosts(group, { dnodeIds: [id], isPlanned: false, arbitrator });
+      return findingsOf(costs, `dnode ${id}`);
+    }),
+  );
+  return verdictOf(facts, findings, 'dnode');
+}
+
+/** If the worst one of the zones is down or cut off. */
+export function zoneVerdict(facts: LossFacts, zones: readonly Zone[]): Verdict {
+  const { arbitrator } = facts;
+  const findings = groupsOf(facts).flatMap((group) =>
+    zones.flatMap(({ name, dnodeIds }) => {
+      const costs = outageCosts(group, { dnodeIds, isPlanned: false, arbitrator });
+      return findingsOf(costs, name);
+    }),
+  );
+  return verdictOf(facts, findings, 'zone');
+}
+
+/** If the worst one of its disks is gone for good. */
+export function diskVerdict(facts: LossFacts): Verdict {
+  const findings = groupsOf(facts).flatMap((group) =>
+    group.voters.flatMap((id) =>
+      findingsOf(diskCosts(group, id, facts.arbitrator), `the disk of dnode ${id}`),
+    ),
+  );
+  return verdictOf(facts, findings, 'disk');
+}
+
+/** If all hosts lose power at once, and then return. The mnodes sync every change. */
+export function powerVerdict(facts: LossFacts): Verdict {
+  const { db, options, vgroups, arbitrator, hosts } = facts;
+  const isSynced = syncsEachWrite(options);
+  const [election] = vgroups.flatMap((group) => restartCosts(group, arbitrator));
+  if (isSynced && election === undefined)
+    return { status: 'ok', detail: 'each write is synced before it is acknowledged' };
+
+  const forSync = isSynced ? [] : ['wal 2', 'fsync 0'];
+  // Once all writes are synced, an election could still lose those that only the leader has.
+  const forElection = election === undefined ? [] : lackingOptions(options);
+  const addsReplicas = election !== undefined && options.replica < SAFE_REPLICA;
+  const mend = {
+    remedy: alterStatement(db, [...forElection, ...forSync]),
+    needs: addsReplicas ? lackingDnodes(election.group, hosts) : undefined,
+  };
+  if (isSynced) {
+    const detail = `if its leader is the last to return, ${election!.reason}`;
+    return { status: 'loses_newest', detail, ...mend };
+  }
+  const seconds = syncIntervalMs(options) / 1000;
+  const detail = `the writes of the last ${seconds} s may not be synced yet`;
+  return { status: 'loses_newest', seconds, detail, ...mend };
+}
+
+function groupsOf({ vgroups, mnodes }: LossFacts): ServingGroup[] {
+  return [...vgroups, mnodes];
+}
+
+function findingsOf(costs: readonly GroupCost[], lost: string): Finding[] {
+  return costs.map((cost) => ({ ...cost, lost }));
+}
+
+/** The worst finding gives the status and the mend. Of equal ones, that is a vgroup's. */
+function verdictOf(
+  facts: LossFacts,
+  findings: readonly Finding[],
+  failure: 'dnode' | 'zone' | 'disk',
+): Verdict {
+  const sorted = findings.toSorted((a, b) => COSTS.indexOf(a.cost) - COSTS.indexOf(b.cost));
+  const [worst] = sorted;
+  if (worst === undefined) return { status: 'ok', detail: `any one ${failure} may be lost` };
+
+  // A second finding is named if it is of another kind, since the first one's mend may leave it.
+  const isOfMnodes = ({ group }: Finding): boolean => group === facts.mnodes;
+  const other = sorted.find(
+    (one) => one.cost !== worst.cost || isOfMnodes(one) !== isOfMnodes(worst),
+  );
+  const named = other === undefined ? [worst] : [worst, other];
+  const texts = named.map(({ lost, reason }) => `without ${lost}, ${reason}`);
+  const vgIds = new Set(sorted.filter((one) => !isOfMnodes(one)).map(({ group }) => group.vgId));
+  if (vgIds.size > 1) texts.push(`${vgIds.size} of ${facts.vgroups.length} vgroups are at risk`);
+  const mend = mendOf(facts, worst.group, failure === 'zone');
+  return { status: worst.cost, detail: texts.join('; '), ...mend };
+}
+
+function mendOf(facts: LossFacts, group: ServingGroup, isForZones: boolean): Mend {
+  const { db, options, mnodes, numOfMnodes, hosts } = facts;
+  const remedy =
+    group === mnodes ? mnodesStatement(numOfMnodes) : alterStatement(db, lackingOptions(options));
+  const needs =
+    lackingDnodes(group, hosts) ?? (isForZones ? lackingZones(group, hosts) : undefined);
+  if (remedy !== undefined || needs !== undefined) return { remedy, needs };
+  // The settings are right and the dnodes are there, so the cluster is still at work, or stuck.
+  const list = group === mnodes ? 'show mnodes' : 'show cluster vnodes';
+  return { needs: `its replicas in place and in sync (${list})` };
+}
+
+function mnodesStatement(numOfMnodes: number): string | undefined {
+  return numOfMnodes < SAFE_REPLICA ? `alter cluster numOfMnodes ${SAFE_REPLICA}` : undefined;
+}
+
+function alterStatement(db: string, options: readonly string[]): string | undefined {
+  return options.length === 0 ? undefined : `alter database ${printName(db)} ${options.join(' ')}`;
+}
