@@ -295,6 +295,8 @@ export const Level = {
   returnedTables: 40,
   /** Each disk reports its own minimum of free space, which by default depends on its size. */
   diskMinimums: 40,
+  /** The database option `max_size`. */
+  sizeLimits: 40,
 } as const;
 
 /** The highest level that this build supports. */

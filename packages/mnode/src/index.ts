@@ -77,6 +77,7 @@ export {
   expiryRecords,
   ttlRecords,
   schemaRecords,
+  sizeCutRecords,
   streamRecords,
   userRecords,
 } from './sdb/definitions.ts';

@@ -39,6 +39,8 @@ export const vnodeSpace = struct({
   snapshotNeeds: count,
   /** Sent only in a shortage, once the figures are current. */
   holdings: optional(list(holding, HOLDING_KINDS.length * HOLDINGS_PER_KIND)),
+  /** What counts towards its database's `max_size`. */
+  sizeBytes: advisory(Level.sizeLimits, count),
 });
 export type VnodeSpace = TypeOf<typeof vnodeSpace>;
 

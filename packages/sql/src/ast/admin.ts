@@ -120,6 +120,7 @@ export type ShowWhat =
   | 'privileges'
   | 'queries'
   | 'scores'
+  | 'sizes'
   | 'sources'
   | 'stables'
   | 'statements'
