@@ -2,7 +2,7 @@
 import { silentLogger } from '@tdnode/common';
 import { ClusterSecret } from '@tdnode/rpc';
 import { SOUND_LINK, startCluster, type LocalCluster, type LocalDnode } from '@tdnode/testcluster';
-import { MemoryFileSystem, endPoint, objectsOf, pause, sql, until } from '@tdnode/testkit';
+import { MemoryFileSystem, endPoint, objectsOf, sql, until } from '@tdnode/testkit';
 import { expect, onTestFinished } from 'vitest';
 import { prepareTakeOver, scheduleTakeOver } from '../../dnode/src/take-over/take-over.ts';
 import { startArbitrator } from '../../tarbitrator/src/service.ts';
@@ -118,12 +118,12 @@ export class Scene {
     const others = this.cluster.dnodes.filter((one) => one !== victim);
     // A first write fills its caches, and is the one that a power cut may find unsynced everywhere.
     await this.#forEach((db) => this.#write(victim, db));
-    await pause(LAST_WRITE_MS);
+    await this.cluster.advance(LAST_WRITE_MS);
     // After a cut, which both ends notice, it would tell an arbitrator in time that it is alone.
     for (const other of others) this.cluster.setLink(victim, other, SILENT_LINK);
     // The kill resets the requests that still wait, and those are not acknowledged.
     const writes = Promise.allSettled(this.#names.map((db) => this.#write(victim, db)));
-    await pause(LAST_WRITE_MS);
+    await this.cluster.advance(LAST_WRITE_MS);
     await end();
     await writes;
     for (const other of others) this.cluster.setLink(victim, other, SOUND_LINK);

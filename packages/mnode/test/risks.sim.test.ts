@@ -102,7 +102,8 @@ test('the time until a disk is full follows from its reports', async () => {
   }
   const { space } = await risksOf(first);
   expect(space).toMatchObject({ status: 'full_soon' });
-  expect(Number(space!['seconds']) / 160).toBeCloseTo(1, 1);
+  // 16 MiB are left. The reports lag behind by a few seconds.
+  expect(Math.abs(Number(space!['seconds']) - 160)).toBeLessThan(20);
 });
 
 test('a user sees the risks of its own databases', async () => {

@@ -134,7 +134,7 @@ test.for(['prometheus-alerts.yml', 'grafana-dashboard.json', '../reference/metri
     const named = readFileSync(`${FOLDER}/${file}`, 'utf8').match(
       /\b(?:tdnode|process|nodejs)_\w+/g,
     )!;
-    const families = named.map((name) => name.replace(/_bucket$/, ''));
+    const families = named.map((name) => name.replace(/_(?:bucket|sum)$/, ''));
     expect(families.filter((name) => !page.includes(`# TYPE ${name} `))).toEqual([]);
   },
 );
