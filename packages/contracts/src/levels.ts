@@ -295,6 +295,10 @@ export const Level = {
   returnedTables: 40,
   /** Each disk reports its own minimum of free space, which by default depends on its size. */
   diskMinimums: 40,
+  /** A supertable's tags may have more than 16 KiB, and it may have the tag for further labels. */
+  wideTags: 40,
+  /** Vnodes compute `histogram_quantile`. */
+  bucketQuantiles: 40,
   /** The database option `max_size`. */
   sizeLimits: 40,
 } as const;
