@@ -293,6 +293,8 @@ export const Level = {
   tableMemory: 40,
   /** The recalculation after an undrop names the tables that are back. */
   returnedTables: 40,
+  /** Each disk reports its own minimum of free space, which by default depends on its size. */
+  diskMinimums: 40,
   /** A supertable's tags may have more than 16 KiB, and it may have the tag for further labels. */
   wideTags: 40,
   /** Vnodes compute `histogram_quantile`. */

@@ -1,6 +1,7 @@
 import { LeaderFinder, MnodeClient, type LeaderFinderOptions } from '@tdnode/client';
 import {
   errorMessageOf,
+  freeMinimumOf,
   systemRandom,
   type Clock,
   type Config,
@@ -45,6 +46,7 @@ import {
   type BackupAge,
   type InflowView,
   type ClusterHealth,
+  type DatabaseRisk,
 } from '@tdnode/mnode';
 import { VerifiedCredentials, type TlsOptions, type Route } from '@tdnode/rpc';
 import {
@@ -84,7 +86,6 @@ import { WorkerAccess } from './workers/worker-access.ts';
 import { DiskAccounts } from './space/disk-accounts.ts';
 
 const MIB = 1024 ** 2;
-const GIB = 1024 ** 3;
 
 export interface DnodeOptions extends Pick<StartContext, 'isFqdnLocal' | 'isNewCluster'> {
   readonly config: Config;
@@ -222,7 +223,7 @@ export class Dnode {
     const features = new FeatureLevel(files, logger);
     const accounts = new DiskAccounts({
       ...options,
-      minimalFreeBytes: config.minimalDataDirGB * GIB,
+      minimum: freeMinimumOf(config, 'minimalDataDirGB'),
     });
     const starting = options.startEngines({
       dataDir: config.dataDir,
@@ -419,6 +420,11 @@ export class Dnode {
     return this.#mnodes.local?.backupAges() ?? [];
   }
 
+  /** Empty unless the mnode leader is here. */
+  get risks(): readonly DatabaseRisk[] {
+    return this.#mnodes.local?.risks() ?? [];
+  }
+
   /** Undefined unless the mnode leader is here. */
   get alerts(): AlertStore | undefined {
     return this.#mnodes.local?.alerts;
@@ -597,7 +603,7 @@ export class Dnode {
         transferRuns: this.#options.transferRuns ?? new Map(),
         accounts: this.#accounts,
         load: new LoadMeter(this.#accounts, {
-          capacity: { reserveBytes: config.minimalDataDirGB * GIB, engines: this.#engines.size },
+          engines: this.#engines.size,
           memoryLimitBytes: this.#options.memoryLimitBytes,
         }),
         fitness: () => this.#fitness(),

@@ -85,6 +85,8 @@ export const accountReport = struct({
   copyFloor: count,
   /** The vnodes in vnode_bak/, which are part of `use.dropped`. */
   closed: list(struct({ vgId: count, bytes: count }), MAX_CLOSED_VNODES),
+  /** What `minimalDataDirGB` asks of this disk. */
+  minimalFreeBytes: advisory(Level.diskMinimums, count),
 });
 export type AccountReport = TypeOf<typeof accountReport>;
 
