@@ -129,6 +129,16 @@ export class Page implements PageColumns {
     return at < uids.length && uids[at]! <= this.maxUid;
   }
 
+  /** Adds its rows to the counts of their groups. Neighbours mostly have one group, and are added at once. */
+  countGroups(counts: Int32Array): void {
+    const { rows, groups } = this;
+    for (let from = 0, to = 0; from < rows; from = to) {
+      const group = groups[from]!;
+      while (to < rows && groups[to] === group) to++;
+      if (group !== REMOVED) counts[group]! += to - from;
+    }
+  }
+
   /** Calls `visit` with each row that has one of these uids, which must ascend. Removed rows count too. */
   findUids(uids: ArrayLike<number>, visit: (row: number) => void): void {
     const { length } = uids;

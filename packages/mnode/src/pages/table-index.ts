@@ -48,7 +48,7 @@ export class TableIndex {
   static *load({ pages, groups }: FrozenIndex): Steps<TableIndex> {
     const sizes = new Int32Array(groups.length);
     for (const page of pages) {
-      countGroups(page, sizes);
+      page.countGroups(sizes);
       yield;
     }
     const index = new TableIndex();
@@ -288,10 +288,6 @@ export function listOf({ pages, groups }: FrozenIndex, owner: Owner = 'catalog')
     group?.owner === owner ? group.supertableUid : LEFT_OUT,
   );
   return new TableList(pages, supertableUids);
-}
-
-function countGroups({ rows, groups }: Page, sizes: Int32Array): void {
-  for (let row = 0; row < rows; row++) if (groups[row] !== REMOVED) sizes[groups[row]!]!++;
 }
 
 function hashOfRow(page: Page, row: number): number {

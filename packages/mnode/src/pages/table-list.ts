@@ -116,8 +116,7 @@ export class TableList {
   /** The numbers of tables by the uid of their supertable. It ignores `filter`, and takes 2 ms for a million. */
   countBySupertable(): Map<number, number> {
     const byGroup = new Int32Array(this.supertableUids.length);
-    for (const { rows, groups } of this.pages)
-      for (let row = 0; row < rows; row++) if (groups[row] !== REMOVED) byGroup[groups[row]!]!++;
+    for (const page of this.pages) page.countGroups(byGroup);
     const counts = new Map<number, number>();
     for (const [group, uid] of this.supertableUids.entries())
       if (uid !== LEFT_OUT) counts.set(uid, (counts.get(uid) ?? 0) + byGroup[group]!);
