@@ -24,9 +24,11 @@ export const STATEMENTS = {
   alterRollup: onEach('tsma', (name, { script }) => [
     `alter tsma ${name} keep ${3000 + script.length}`,
   ]),
-  // A new rollup has no states of expired rows, nor of dropped tables.
+  // A new rollup has no states of expired or removed rows, nor of dropped tables.
   recreateRollup: onEach('tsma', (name, { reference }) =>
-    reference.hasExpired || reference.tables.some(({ state }) => state === 'dropped')
+    name !== 'd.daily' ||
+    reference.hasExpired ||
+    reference.tables.some(({ state }) => state === 'dropped')
       ? []
       : [`drop tsma ${name}`, `purge tsma ${name}`, DAILY_ROLLUP],
   ),
