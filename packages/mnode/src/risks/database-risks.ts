@@ -8,6 +8,7 @@ import {
 } from '../cluster/serving-groups.ts';
 import { balanceDnodes } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
+import { sizeOf } from '../expiry/database-size.ts';
 import type { JobService } from '../job-service.ts';
 import { hasZones, marksOf } from '../sdb/dnode-marks.ts';
 import type { SdbState } from '../sdb/state.ts';
@@ -60,7 +61,11 @@ export function databaseRisks(
     disk: (facts) => withSharedHost(state, facts.vgroups, diskVerdict(facts)),
     power: powerVerdict,
     backup: ({ db }) => backupVerdict({ ...backups, db, age: ages.get(db) }),
-    space: ({ vgroups }) => spaceVerdict(outlooks.of(vgroups)),
+    space: ({ db: name, vgroups }) => {
+      const db = state.dbs.get(name)!;
+      const sized = { name, sizeBytes: sizeOf(context, db).bytes, maxSize: db.options.maxSize };
+      return spaceVerdict(outlooks.of(vgroups), sized);
+    },
   };
   const verdictOf = (risk: RiskKind, facts: LossFacts): Verdict => {
     if (facts.vgroups.length === 0) return EMPTY;

@@ -70,6 +70,6 @@ test.each([
     const forecast = { roomBytes: MIB, bytesPerSecond: 1, spanSeconds: HOUR, fullSeconds: one };
     return { dnodeId, kind: 'measured', forecast };
   });
-  const verdict = spaceVerdict(outlooks);
+  const verdict = spaceVerdict(outlooks, { name: 'd', sizeBytes: 0, maxSize: undefined });
   expect([verdict.status, verdict.seconds]).toEqual([status, seconds]);
 });

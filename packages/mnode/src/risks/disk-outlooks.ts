@@ -33,10 +33,12 @@ export class DiskOutlooks {
   }
 
   #judge(dnodeId: number, disk: DiskReport): DiskOutlook {
-    if (disk.state === 'full') return { dnodeId, kind: 'full' };
+    const { live = 0, wal = 0 } = disk.account?.use ?? {};
+    const rowBytes = live + wal;
+    if (disk.state === 'full') return { dnodeId, kind: 'full', rowBytes };
     if (disk.state !== 'ok') return { dnodeId, kind: 'unknown', why: `has ${disk.state}` };
     const forecast = this.#cluster.diskForecasts.of(dnodeId, disk);
-    if (forecast !== undefined) return { dnodeId, kind: 'measured', forecast };
+    if (forecast !== undefined) return { dnodeId, kind: 'measured', forecast, rowBytes };
     return { dnodeId, kind: 'unknown', why: 'has no forecast yet; that takes about a minute' };
   }
 }

@@ -1,3 +1,5 @@
+import { exactSize } from '@tdnode/common';
+import { printName } from '@tdnode/sql';
 import type { Forecast } from './disk-forecast.ts';
 import type { Verdict } from './risk.ts';
 import { spanText } from './span-text.ts';
@@ -9,28 +11,45 @@ const SOON_SECONDS = 7 * DAY_SECONDS;
 const FORESEEN_SECONDS = 3650 * DAY_SECONDS;
 const MIB = 1024 ** 2;
 
+/** A limit is advised only for a database with this share of a disk's rows. It would not help a smaller one. */
+const LARGE_SHARE = 1 / 10;
+/** Advised limits let the databases grow by this share of the room, or shrink to this share on a full disk. */
+const GROWTH_SHARE = 1 / 2;
+const SHRUNK_SHARE = 3 / 4;
+
 const NEEDS = 'more disk space, or fewer rows (show cluster space)';
 
 /** What is known of the disk of one replica. */
-export type DiskOutlook = { readonly dnodeId: number } & (
+export type DiskOutlook = {
+  readonly dnodeId: number;
+  /** What the rows of all databases take on it. */
+  readonly rowBytes?: number;
+} & (
   | { readonly kind: 'full' }
   | { readonly kind: 'measured'; readonly forecast: Forecast }
   /** `why` is words to follow the disk's name. */
   | { readonly kind: 'unknown'; readonly why: string }
 );
 
+/** The database whose disks are judged. */
+export interface SizedDatabase {
+  readonly name: string;
+  readonly sizeBytes: number;
+  readonly maxSize: number | undefined;
+}
+
 type Measured = Extract<DiskOutlook, { kind: 'measured' }>;
 
 /** Judges a database by the first of its disks that will be full. `disks` is not empty. Pure. */
-export function spaceVerdict(disks: readonly DiskOutlook[]): Verdict {
+export function spaceVerdict(disks: readonly DiskOutlook[], db: SizedDatabase): Verdict {
   const full = disks.find(({ kind }) => kind === 'full');
   if (full !== undefined)
-    return { status: 'full', seconds: 0, detail: `${nameOf(full)} is full`, needs: NEEDS };
+    return { status: 'full', seconds: 0, ...mendOf(full, db, `${nameOf(full)} is full`) };
 
   const first = firstToFill(disks.filter((disk) => disk.kind === 'measured'));
   const seconds = first?.forecast.fullSeconds ?? Infinity;
   if (first !== undefined && seconds < SOON_SECONDS)
-    return { status: 'full_soon', seconds, detail: fillingText(first), needs: NEEDS };
+    return { status: 'full_soon', seconds, ...mendOf(first, db, fillingText(first)) };
 
   // A disk without a forecast may be the first, so the others do not make the database safe.
   const unknown = disks.find((disk) => disk.kind === 'unknown');
@@ -39,6 +58,29 @@ export function spaceVerdict(disks: readonly DiskOutlook[]): Verdict {
   if (first === undefined || seconds > FORESEEN_SECONDS)
     return { status: 'ok', detail: 'its disks are hardly filling, if at all' };
   return { status: 'ok', seconds, detail: fillingText(first) };
+}
+
+/** Advises a `max_size` with which the database leaves room on this disk. */
+function mendOf(
+  disk: DiskOutlook,
+  { name, sizeBytes, maxSize }: SizedDatabase,
+  detail: string,
+): Omit<Verdict, 'status'> {
+  const rowBytes = Math.max(disk.rowBytes ?? 0, MIB);
+  const factor =
+    disk.kind === 'measured'
+      ? 1 + (GROWTH_SHARE * disk.forecast.roomBytes) / Math.max(rowBytes, sizeBytes)
+      : SHRUNK_SHARE;
+  const advised = Math.floor((sizeBytes * factor) / MIB) * MIB;
+  if (maxSize !== undefined && maxSize <= advised) {
+    const own = `this database stops growing at its max_size of ${exactSize(maxSize)}`;
+    return { detail: `${detail}; ${own}`, needs: NEEDS };
+  }
+  if (sizeBytes < rowBytes * LARGE_SHARE || advised === 0) return { detail, needs: NEEDS };
+  return {
+    detail: `${detail}; add space, or let the remedy remove the oldest rows`,
+    remedy: `alter database ${printName(name)} max_size ${exactSize(advised)}`,
+  };
 }
 
 function firstToFill(disks: readonly Measured[]): Measured | undefined {
