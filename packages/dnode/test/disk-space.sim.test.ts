@@ -3,6 +3,7 @@ import { LATE_SPACE_MS } from '@tdnode/common';
 import type { LocalCluster } from '@tdnode/testcluster';
 import { objectsOf, sql } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
+import { HttpStream } from '../../http/test/http-stream.ts';
 import {
   MIB,
   ROWS_PER_MIB,
@@ -178,6 +179,29 @@ test('a follower leaves room for its flushes while it catches up', async () => {
   await cluster.advanceUntil(500, async () =>
     expect((await spaceOf(cluster, 3))['live']).toBeCloseTo(backlogMib, 0),
   );
+});
+
+test('a subscriber is told that the leader has given up its WAL, although a follower has it', async () => {
+  const cluster = await startOnDisks([48, 48, 48], MINIMAL);
+  const { first } = cluster;
+  await createDatabase(first, 'd', 3);
+  await load(first, 'd.a', 1);
+  await run(cluster, 'create topic rows as select ts from d.s');
+  const subscribed = await HttpStream.open(first.rest, { topic: 'rows' });
+  subscribed.close();
+  await load(first, 'd.a', ROWS_PER_MIB, 1);
+  await run(cluster, 'flush database d');
+  const vnodes = await sql(first, 'show cluster vnodes');
+  const leaderId = Number(vnodes.find(([, , db, role]) => db === 'd' && role === 'master')![1]);
+  leaveFree(cluster.dnodes[leaderId - 1]!, MINIMAL_MIB - 4);
+  await cluster.advance(SETTLE_MS);
+
+  const resumed = await HttpStream.open(first.rest, { topic: 'rows', resume: subscribed.token });
+  expect(await resumed.next()).toMatchObject({
+    type: 'failure',
+    detail: expect.stringContaining('outside the retained WAL of the leader'),
+  });
+  resumed.close();
 });
 
 test('inserts that have waited for space leave room for their flush', async () => {

@@ -24,6 +24,8 @@ const LONG_POLL_MS = 8000;
 const RETRY_MS = 200;
 /** The pause after an error that is reported to the consumer. */
 const ERROR_RETRY_MS = 2000;
+/** A leader that has got no older records from this many copies in a row will get none. */
+const FUTILE_COPIES_MAX = 5;
 /** What the account must be able to hold before the rows of a response are read. */
 const RESPONSE_BYTES = 1024 * 1024;
 
@@ -87,6 +89,8 @@ export class VgroupReader {
   /** Whether a poll has found no rows since the last were queued. */
   #isWanted = false;
   #awaitsDemand = false;
+  /** Where the leader's WAL began when it last lacked the position, and how often in a row. */
+  #lacking = { first: 0, times: 0 };
 
   constructor(host: VgroupHost, vgId: number, position: FeedPosition) {
     this.#host = host;
@@ -189,6 +193,7 @@ export class VgroupReader {
     const stream = (this.#stream = host.environment.vnodes.feed(request));
     const { head, rest } = await openResponse(stream);
     if (head.status === 'ok') {
+      this.#lacking.times = 0;
       // The request may be older than a grant, and would pass over the rows that this has opened.
       if (head.next > request.from) await host.followRights();
       if (this.#stream !== stream) return 0;
@@ -260,10 +265,15 @@ export class VgroupReader {
       );
     const { offset } = cause ?? this.#next;
     const mayBeElsewhere = offset < first && (begin === first || cause !== undefined);
-    if (mayBeElsewhere && (await this.#host.environment.mnode.feed.recover({ vgId, offset })))
-      return;
+    const times = first === this.#lacking.first ? this.#lacking.times + 1 : 1;
+    this.#lacking = { first, times };
+    const isElsewhere =
+      mayBeElsewhere && (await this.#host.environment.mnode.feed.recover({ vgId, offset }));
+    // A leader does not take back the WAL that it has given up in a shortage of space.
+    if (isElsewhere && times <= FUTILE_COPIES_MAX) return;
     const undrop = cause ? `table ${cause.name} was undropped, and its unread rows from ` : '';
-    const where = mayBeElsewhere ? ' of the online replicas' : '';
+    const holder = isElsewhere ? 'the leader' : 'the online replicas';
+    const where = mayBeElsewhere ? ` of ${holder}` : '';
     throw rowsLost(
       `${undrop}offset ${offset} of vgroup ${vgId} ${cause ? 'are' : 'is'} outside the retained WAL${where}, which has offsets ${begin} to ${end}`,
     );

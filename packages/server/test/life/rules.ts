@@ -101,6 +101,9 @@ export const RULES = {
   },
   changesNeedNoMnode: { manual: ['write/undo.md', 'that cannot be undone still runs'] },
   shortagesEndUndos: { manual: ['operate/disks.md', 'Undos, dropped objects and retained WAL'] },
+  shortagesEndFeeds: {
+    manual: ['automate/topics.md', 'The retained WAL is discarded when the disk is nearly full'],
+  },
   statusShowsLastError: {
     manual: ['reference/statuses.md', 'until the query moves or its dnode restarts'],
   },

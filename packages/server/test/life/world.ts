@@ -49,6 +49,8 @@ export class World {
   level = 0;
   /** Whether continuous queries may have failed or moved for another reason than their rows. */
   wasDisturbed = false;
+  /** How often a disk has been filled. */
+  fullDisks = 0;
   readonly #start: Start;
   #addedSettings: Settings = {};
 

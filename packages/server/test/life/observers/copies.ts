@@ -1,4 +1,5 @@
 /** The observers that get copies of the rows. */
+import { ErrorCode } from '@tdnode/common';
 import { expect } from 'vitest';
 import { HttpStream } from '../../../../http/test/http-stream.ts';
 import { pipeToken, targets } from '../../../../pipes/test/pipe-harness.ts';
@@ -87,6 +88,14 @@ export const COPIES = {
       const parameters = { topic: 'readings', time: 'epoch' };
       let stream = await HttpStream.open(world.requests.dnode.rest, parameters);
       stream.close();
+      let fullDisksBefore = world.fullDisks;
+      /** Follows the rule `shortagesEndFeeds`. The server has said that rows were missed. */
+      const startAnew = async (): Promise<void> => {
+        world.note('the consumer has lost its position, and subscribes anew');
+        stream.close();
+        stream = await HttpStream.open(world.requests.dnode.rest, parameters);
+        for (const row of wanted()) received.add(row);
+      };
       return async () => {
         if (missing().length === 0) return;
         stream = await HttpStream.open(world.requests.dnode.rest, {
@@ -96,9 +105,14 @@ export const COPIES = {
         try {
           while (missing().length > 0) {
             const message = await stream.next();
+            if (message?.code === ErrorCode.WAL_SIZE_LIMIT && world.fullDisks > fullDisksBefore) {
+              await startAnew();
+              break;
+            }
             expect(message?.type, `lacks ${missing().join(' ')}: ${message?.desc}`).toBe('rows');
             for (const row of message!.data!) received.add(row.join());
           }
+          fullDisksBefore = world.fullDisks;
         } finally {
           stream.close();
         }
