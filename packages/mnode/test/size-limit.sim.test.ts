@@ -152,6 +152,18 @@ test('what is only kept for an undo or an undrop costs no rows', async () => {
   expect(await site.expectCut()).toBe(site.rows);
 });
 
+test('a split near the limit costs no rows, and both halves are cut alike', async () => {
+  const site = await open('max_size 2MB vgroups 1');
+  await site.write(14);
+  await site.run('split vgroup 2');
+  await site.cluster.advance(30_000);
+  expect(await site.run('show d.vgroups')).toHaveLength(2);
+  expect(await site.expectCut()).toBe(site.rows);
+  await site.write(14);
+  await site.untilWithinLimit();
+  expect((await site.expectCut()) / site.rows).toBeCloseTo(0.52, 1);
+});
+
 test('devices with wrong clocks neither stop the removal nor cost the newest rows', async () => {
   const site = await open('max_size 2MB future 100');
   await site.run('create tsma hourly on d.s function(sum(v)) interval(1h)');

@@ -127,7 +127,7 @@ test('a numeric column is widened if its values need that', async () => {
 
 test('infinities, both zeros, arbitrary bytes, nanoseconds and the option future are restored', async () => {
   await run(
-    "create database c precision 'ns' future 400",
+    "create database c precision 'ns' future 400 max_size 1.5GB",
     'create table c.t (ts timestamp, d double, f float, b binary(4), at timestamp)',
   );
   const rows = 60;
@@ -172,7 +172,7 @@ test('infinities, both zeros, arbitrary bytes, nanoseconds and the option future
   expect(batches.map((batch) => batch.columns)).toMatchObject([
     [{ data: times }, { data: numbers }, { data: numbers }, { bytes }, { data: times }],
   ]);
-  expect((await run('show create database c'))[0]![1]).toMatch(/ FUTURE 400$/);
+  expect((await run('show create database c'))[0]![1]).toMatch(/ FUTURE 400 MAX_SIZE 1536MB$/);
 });
 
 test('dumps with schema changes between them are restored in order', async () => {

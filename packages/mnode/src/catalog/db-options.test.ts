@@ -94,7 +94,7 @@ test('below its level, vgroups is accepted and not stored, but only once the lev
 const UNUSUAL = DB_OPTIONS.filter(({ printed }) => printed !== 'never').map((option) => {
   const { name, range = [0, 7], default: usual } = option;
   const value = usual === range[1] ? range[1] - 1 : range[1];
-  return `${name.toUpperCase()} ${name === 'precision' ? "'us'" : value}`;
+  return `${name.toUpperCase()} ${{ precision: "'us'", max_size: '7GB' }[name] ?? value}`;
 });
 
 test('show create database repeats every option in dialect 3', async () => {

@@ -7,6 +7,9 @@ import { chooseCut, excessOf } from './choose-cut.ts';
 import { NO_CUT, graceLeftMs, sizeOf } from './database-size.ts';
 import type { RowExpiry } from './row-expiry.ts';
 
+/** The pause between the rounds of a database that has no old rows left. Each looks at all its files. */
+const EXHAUSTED_PAUSE_MS = 15_000;
+
 /**
  * Keeps databases within their `max_size`. For one that has outgrown it, it asks the vgroups for their
  * oldest rows, chooses one time for all of them, and has `RowExpiry` remove the rows before it.
@@ -18,7 +21,8 @@ export class SizeLimits {
   readonly #context: Context;
   readonly #expiry: RowExpiry;
   readonly #running = new WeakSet<DbState>();
-  readonly #exhausted = new WeakSet<DbState>();
+  /** When the last round found a database exhausted, in monotonic ms. */
+  readonly #exhausted = new WeakMap<DbState, number>();
 
   constructor(context: Context, expiry: RowExpiry) {
     this.#context = context;
@@ -38,7 +42,8 @@ export class SizeLimits {
       if (this.#running.has(db)) continue;
       const excessBytes = maxSize === undefined ? 0 : excessOf(sizeOf(context, db).bytes, maxSize);
       if (maxSize === undefined || excessBytes === 0) this.#exhausted.delete(db);
-      else if (!this.isInGrace(db)) void this.#runRound(db, maxSize, excessBytes);
+      else if (!this.isInGrace(db) && !this.#isPausing(db))
+        void this.#runRound(db, maxSize, excessBytes);
     }
   }
 
@@ -47,6 +52,11 @@ export class SizeLimits {
     const { shortages } = this.#context.cluster;
     const isShort = db.vgroups.some((vgroup) => shortages.ofVgroup(vgroup) >= Age.expired);
     return !isShort && graceLeftMs(this.#context, db) > 0;
+  }
+
+  #isPausing(db: DbState): boolean {
+    const pausesUntil = (this.#exhausted.get(db) ?? -Infinity) + EXHAUSTED_PAUSE_MS;
+    return this.#context.clock.monotonic() < pausesUntil;
   }
 
   /** For `trim database`. */
@@ -112,7 +122,7 @@ export class SizeLimits {
         'MND',
         `database ${db.name} stays above max_size ${exactSize(maxSize)}: ${EXHAUSTED}`,
       );
-    if (isExhausted) this.#exhausted.add(db);
+    if (isExhausted) this.#exhausted.set(db, this.#context.clock.monotonic());
     else this.#exhausted.delete(db);
   }
 }

@@ -141,7 +141,9 @@ test('version 1 of the messages, columns and hashes does not change', () => {
   const calls = Object.values(targetCalls).map(
     (call) => `${call.name} ${requestShape(call.request).describe(0)} ${call.response.describe(0)}`,
   );
-  const released = calls.filter((call) => !/^pipe\.(list|describe|read|forgetIds) /.test(call));
+  const released = calls.filter(
+    (call) => !/^pipe\.(list|describe|read|forgetIds|keptFrom) /.test(call),
+  );
   const block = blockOf(1, 100);
   expect([sha(released.join()), sha(encode(request, [block])), hashOfRows(block.batch)])
     .toMatchInlineSnapshot(`
@@ -155,7 +157,9 @@ test('version 1 of the messages, columns and hashes does not change', () => {
 
 test('nor does version 2', () => {
   const { level } = VERSION_2;
-  const calls = Object.values(targetCalls).map(
+  // A sender copes with a target that lacks `keptFrom`.
+  const { keptFrom: _, ...released } = targetCalls;
+  const calls = Object.values(released).map(
     (call) =>
       `${call.name} ${requestShape(call.request).describe(level)} ${call.response.describe(level)}`,
   );

@@ -36,15 +36,15 @@ export class OldestRowsFinder {
       this.#known.set(file, samples);
       waiting.push(...countedSamples(files, file, samples, classOf));
       const unreadFrom = byAge[at + 1]?.entry.info.tsFirst ?? Infinity;
-      for (const sample of waiting) {
-        if (sample.time >= unreadFrom) continue;
+      const complete = waiting.filter(({ time }) => time < unreadFrom);
+      for (const sample of complete.sort((a, b) => a.time - b.time)) {
         found.push(sample);
         if (sample.isRemovable) removableBytes += sample.bytes;
       }
       waiting = waiting.filter(({ time }) => time >= unreadFrom);
       yield;
     }
-    return found.sort((a, b) => a.time - b.time);
+    return found;
   }
 }
 
