@@ -160,8 +160,12 @@ test('a split near the limit costs no rows, and both halves are cut alike', asyn
   expect(await site.run('show d.vgroups')).toHaveLength(2);
   expect(await site.expectCut()).toBe(site.rows);
   await site.write(14);
-  await site.untilWithinLimit();
-  expect((await site.expectCut()) / site.rows).toBeCloseTo(0.52, 1);
+  // The last rows count in full only once they are flushed and reported.
+  await site.run('flush database d');
+  await site.cluster.advance(10_000);
+  const share = ((await site.expectCut()) * TABLES * PAD_BYTES) / (2 * MIB);
+  expect(share).toBeGreaterThan(0.8);
+  expect(share).toBeLessThan(1);
 });
 
 test('devices with wrong clocks neither stop the removal nor cost the newest rows', async () => {
