@@ -31,7 +31,7 @@ test('sparse lines that exceed the memory are stored, and refused lines keep the
   expect(await (await fetch(metricsUrl)).text()).toMatch(/^tdnode_query_memory_bytes 0$/mu);
 });
 
-test.runIf(isFull).each([1, 2] as const)(
+test.each(isFull ? ([1, 2] as const) : [])(
   'remote write %i.0 is stored in parts',
   async (version) => {
     // A long key takes twice its bytes until its series has a table, which these never get.
