@@ -104,6 +104,34 @@ test.each([
   await expect(query(sql, small)).rejects.toMatchObject({ code: ErrorCode.QRY_NOT_ENOUGH_BUFFER });
 });
 
+test.each([
+  ['ascending', (i: number) => i],
+  ['descending', (i: number) => 4999 - i],
+  ['shuffled', (i: number) => (i * 7919) % 5000],
+])('the first names of many tables need no list of all, created %s', async (_order, numberOf) => {
+  const tables = Array.from({ length: 5000 }, (_, i) => ({
+    name: `t${String(numberOf(i)).padStart(4, '0')}`,
+    tags: [i % 3],
+    vgId: 2 + (i % 2),
+    rows: [],
+  }));
+  // A list of one vnode's tables takes 250,000 bytes.
+  const small: World = { ...world, tables, environment: { memoryBudgetBytes: 100_000 } };
+  const namesOf = async (clauses: string): Promise<unknown[]> =>
+    (await query(`select tags tbname from st ${clauses}`, small)).rows.flat();
+  const all = tables.map(({ name }) => name).sort();
+  const some = tables.flatMap(({ name, tags }) => (tags[0] === 1 ? [name] : [])).sort();
+
+  expect(await namesOf('order by tbname limit 1')).toEqual(['t0000']);
+  expect(await namesOf('order by tbname limit 101')).toEqual(all.slice(0, 101));
+  expect(await namesOf('order by tbname limit 10 offset 95')).toEqual(all.slice(95, 105));
+  expect(await namesOf('order by tbname desc limit 7')).toEqual(all.slice(-7).reverse());
+  expect(await namesOf('where g = 1 order by tbname limit 20')).toEqual(some.slice(0, 20));
+  await expect(namesOf('order by tbname')).rejects.toMatchObject({
+    code: ErrorCode.QRY_NOT_ENOUGH_BUFFER,
+  });
+});
+
 test('the coordinator sorts the rows if one block per table does not fit in memory', async () => {
   const whole = await query('select ts, a from st order by ts desc limit 5000, 50', world);
   const small: World = { ...world, environment: { memoryBudgetBytes: 60_000 } };

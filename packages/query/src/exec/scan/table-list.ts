@@ -45,7 +45,10 @@ function candidates(
   return table === undefined ? [] : [table];
 }
 
-/** Like `tablesOfFragment`, but sorted by name if the fragment requires it. */
+/**
+ * Like `tablesOfFragment`, but sorted by name if the fragment requires it. Tables beyond the
+ * fragment's limit may be left out.
+ */
 export function* orderedTables(
   fragment: RowsFragment | TagsFragment,
   scan: Scan,
@@ -53,13 +56,40 @@ export function* orderedTables(
 ): Generator<FilteredTable | undefined> {
   const tables = tablesOfFragment(fragment, scan, slice);
   if (fragment.order !== 'name') return yield* tables;
-  const list: FilteredTable[] = [];
-  for (const table of tables)
-    if (table === undefined) yield undefined;
-    else list.push(table);
-  memory.claim().set(list.length * TABLE_BYTES);
   const sign = fragment.descending ? -1 : 1;
-  yield* list.sort((a, b) => sign * compareNames(a.table.name, b.table.name));
+  const byName = (a: FilteredTable, b: FilteredTable): number =>
+    sign * compareNames(a.table.name, b.table.name);
+  const needed = tablesNeeded(fragment);
+  const claim = memory.claim();
+  const list: FilteredTable[] = [];
+  let lastNeeded: FilteredTable | undefined;
+  for (const table of tables) {
+    if (table === undefined) {
+      claim.set(list.length * TABLE_BYTES);
+      yield undefined;
+      continue;
+    }
+    // Enough tables come before this one, so it cannot be in the result.
+    if (lastNeeded !== undefined && byName(table, lastNeeded) > 0) continue;
+    list.push(table);
+    // Cutting only at twice the needed length keeps the sorts few.
+    if (list.length > 2 * needed) {
+      list.sort(byName);
+      list.length = needed;
+      lastNeeded = list.at(-1);
+    }
+  }
+  claim.set(list.length * TABLE_BYTES);
+  yield* list.sort(byName);
+}
+
+/**
+ * How many of the first tables suffice for the fragment's limit. That is known only if each table
+ * gives one row: in other fragments a table may have no rows, or only repeat a value.
+ */
+function tablesNeeded(fragment: RowsFragment | TagsFragment): number {
+  if (fragment.kind !== 'tags' || fragment.distinct) return Infinity;
+  return fragment.limit ?? Infinity;
 }
 
 function compareNames(a: string, b: string): number {
