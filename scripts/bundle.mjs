@@ -9,11 +9,12 @@
 //   dist/lib/<library>.cjs.gz      one per library, the console, and each optional package; each is loaded when it is first needed
 //   dist/**/<name>.code            V8's code cache of a program or thread
 //   dist/**/<name>.cjs.map.gz      the source map of each bundle of this project's code, read only to log a bug
+//   dist/manual.json               the manual's web site (manual.mjs)
 //   dist/THIRD-PARTY-NOTICES.txt
 //
 // Only native addons stay outside: they are the `dependencies` of the top package.json. Bundling halves the CPU time of a start; the
 // code cache takes a third off the rest, and half off the first query.
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import path from 'node:path';
@@ -21,9 +22,11 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { isCompressed, wrapBundle } from '../packages/common/dist/launch/bundles.js';
+import { MANUAL_FILE } from '../packages/common/dist/launch/manual-file.js';
 import { commitOf } from './commit.mjs';
 import { buildConsole } from './console.mjs';
 import { buildLibrary, writeLibraryTypes } from './library.mjs';
+import { buildManual } from './manual.mjs';
 import { noticesFor } from './notices.mjs';
 import { optionalPackage } from './optional-package.mjs';
 
@@ -198,7 +201,10 @@ for (const { path: file, text } of results.flatMap((one) => one.outputFiles)) {
 }
 writeLibraryTypes(root, folder);
 
-const inputs = [...consoleInputs, ...Object.keys(foreign.metafile.inputs)];
+const manual = await buildManual(root, manifest.version);
+writeFileSync(path.join(folder, MANUAL_FILE), JSON.stringify(manual.files));
+
+const inputs = [...consoleInputs, ...manual.inputs, ...Object.keys(foreign.metafile.inputs)];
 writeFileSync(path.join(folder, 'THIRD-PARTY-NOTICES.txt'), noticesFor(root, inputs));
 
 /** Writes the code caches of some bundles, in a process that is started as their program is. */
@@ -216,5 +222,8 @@ function writeCodeCaches(names, program, words) {
 const tools = Object.keys(manifest.bin).filter((name) => name !== 'taosd');
 const server = Object.keys(entries).filter((name) => !tools.includes(name));
 writeCodeCaches(tools, process.execPath, [compiled('taos/bin/taos.mjs')]);
-// Without the machine's own taos.cfg.
-writeCodeCaches(server, 'sh', [compiled('taosd/bin/taosd'), '-c', '/dev/null']);
+// The server's caches need the flags that its start script sets. A server without them only starts more slowly.
+const hasShell = spawnSync('sh', ['-c', ':']).error === undefined;
+// `-c /dev/null` keeps the machine's own taos.cfg out.
+if (hasShell) writeCodeCaches(server, 'sh', [compiled('taosd/bin/taosd'), '-c', '/dev/null']);
+else console.warn('There is no sh on the PATH, so taosd is built without its code caches.');

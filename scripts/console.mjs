@@ -3,9 +3,9 @@
 // cache them indefinitely.
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { Keyword } from '../packages/sql/dist/lexer/keyword.js';
+import { ASSET_TYPES, siteFile } from './site-file.mjs';
 
 /** Extracts the name, usage and first sentence of every function from the generated manual. */
 function functionsOf(manual) {
@@ -49,15 +49,6 @@ function sharedModules(root) {
   };
 }
 
-const CONTENT_TYPES = {
-  '.js': 'text/javascript; charset=utf-8',
-  '.css': 'text/css; charset=utf-8',
-};
-
-function siteFile(url, type, content) {
-  return { path: url, type, gzip: gzipSync(content, { level: 9 }).toString('base64') };
-}
-
 /** Builds the page and returns its source files. */
 export async function buildConsole(root) {
   const folder = path.join(root, 'packages/console');
@@ -91,7 +82,7 @@ export async function buildConsole(root) {
   if (missing !== undefined)
     throw new Error(`the console imports ${missing.path}, which browsers do not have`);
   const assets = outputFiles.map(({ path: file, contents }) =>
-    siteFile(`/console/${path.basename(file)}`, CONTENT_TYPES[path.extname(file)], contents),
+    siteFile(`/console/${path.basename(file)}`, ASSET_TYPES[path.extname(file)], contents),
   );
   const entries = assets
     .map((asset) => asset.path)

@@ -26,5 +26,5 @@ export function noticesFor(root, inputs) {
   const notices = [...folders]
     .sort((a, b) => a.localeCompare(b, 'en'))
     .map((folder) => noticeOf(path.join(root, folder)));
-  return `TDnode's programs and console contain the following third-party software.\n\n${notices.join('\n\n')}\n`;
+  return `TDnode's programs, console and manual contain the following third-party software.\n\n${notices.join('\n\n')}\n`;
 }

@@ -289,7 +289,7 @@ export {
 } from './config/load.ts';
 export type { ConfigEntry, ConfigProblem, LoadedConfig } from './config/load.ts';
 export type { Finding } from './config/table/row.ts';
-export { splitEndPoint } from './names/end-point.ts';
+export { REST_OFFSET, splitEndPoint } from './names/end-point.ts';
 export { exactSize, readAmount, roundedSize } from './config/units.ts';
 export {
   clusterSettingNames,
@@ -367,7 +367,8 @@ export { memoryPressure, memoryCaps, partLimits } from './resources/memory-plan.
 export type { MemoryCaps, MemoryParts } from './resources/memory-plan.ts';
 export type { CpuTimes } from './resources/resources.ts';
 export { release, releaseName } from './launch/release.ts';
-export { lacksCodeCache, threadEntry } from './launch/thread-entry.ts';
+export { openManual, readManual, type SiteFile } from './launch/manual-file.ts';
+export { lacksCodeCache, readOwnManual, threadEntry } from './launch/thread-entry.ts';
 export { CROWDED_DISK_SHARE, combinedSpace } from './disks/combined-space.ts';
 export type { DataDirLine } from './config/load.ts';
 export { electionTicksOf, leaderSearchMs, scaledTimeoutMs } from './config/election-timeout.ts';

@@ -11,6 +11,7 @@ export { sendLive } from './responses/live-reply.ts';
 export { asTaosError } from './responses/responses.ts';
 export type { WebSocketListener, WebSocketPeer, WebSocketRoute } from './web-sockets/web-route.ts';
 export type { RestTls } from './connections/tls-gate.ts';
+export { manualRoutes } from './routes/manual-routes.ts';
 export { siteRoutes } from './routes/site-routes.ts';
 export type { ReadyProbe } from './routes/health.ts';
 export type { MetricsSource } from './routes/metrics-route.ts';

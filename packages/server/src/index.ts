@@ -9,7 +9,6 @@ export { transferRoutes } from './rest/transfer-routes.ts';
 export { consoleRoutes } from './services/console.ts';
 export { postgresSettings, requiresPostgresTls } from './services/postgres.ts';
 export {
-  REST_OFFSET,
   coordinatorSettings,
   restConnections,
   restDefaults,

@@ -7,6 +7,7 @@
  */
 import { homedir } from 'node:os';
 import path from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { UsageError, helpText } from '@tdnode/cli';
 import {
   DEFAULT_PASSWORD,
@@ -16,7 +17,7 @@ import {
   releaseName,
   systemClock,
 } from '@tdnode/common';
-import { connect, elapsed } from './connection/connect.ts';
+import { connect, elapsed, restOrigin } from './connection/connect.ts';
 import { History } from './editor/history.ts';
 import { Repl } from './editor/repl.ts';
 import { runNetTest } from './network/net-test.ts';
@@ -34,6 +35,8 @@ import type { Screen } from './run/screen.ts';
 import { Session } from './run/session.ts';
 import type { Outcome } from './run/script.ts';
 
+/** The build makes this module a part of `dist/taos.cjs`. */
+const BUILD_FOLDER = path.dirname(fileURLToPath(import.meta.url));
 /** The conventional exit status after SIGINT. */
 const INTERRUPTED = 130;
 const HISTORY_FILE = '.taos_history';
@@ -212,6 +215,7 @@ ${releaseName}. Type help for the shell's commands.
       isDryRun: this.#given.isDryRun,
       clock: systemClock,
       zone,
+      manual: { folder: BUILD_FOLDER, origin: restOrigin(server.currentEndPoint, tls) },
       isRawTime,
       isInteractive,
       isStrict,

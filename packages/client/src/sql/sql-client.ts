@@ -173,6 +173,11 @@ export class SqlClient {
     return this.#failover.endPoints;
   }
 
+  /** The dnode that gets the next request. */
+  get currentEndPoint(): string {
+    return this.#failover.current;
+  }
+
   /**
    * Checks the credentials, learns of the other dnodes, and keeps this client listed in
    * `show connections` until `close`. Requests also work without this call.

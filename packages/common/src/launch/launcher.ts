@@ -5,6 +5,7 @@ import type { Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { setFlagsFromString } from 'node:v8';
 import { Bundles, pinSources } from './bundles.ts';
+import { openManual } from './manual-file.ts';
 import { shareLaunch, sharedLaunch } from './thread-entry.ts';
 
 interface Program {
@@ -51,7 +52,13 @@ export async function runProgram(name: string): Promise<never> {
   if (sources !== undefined) {
     const code = `${readFileSync(file, 'utf8')}\n//# sourceURL=launcher.js`;
     const launcher = `data:text/javascript;base64,${Buffer.from(code).toString('base64')}`;
-    shareLaunch({ folder, sources, launcher, uncached: bundles.uncached });
+    shareLaunch({
+      folder,
+      sources,
+      launcher,
+      uncached: bundles.uncached,
+      manual: openManual(folder),
+    });
     detachFirstBuffer();
   }
   const program = bundles.load(name) as Program;

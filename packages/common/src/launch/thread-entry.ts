@@ -2,6 +2,7 @@
 import path from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import type { PinnedSources } from './bundles.ts';
+import { readManual, type SiteFile } from './manual-file.ts';
 
 const KEY = 'tdnode:launch';
 
@@ -13,6 +14,8 @@ export interface Launch {
   readonly launcher: string;
   /** The main thread's `Bundles.uncached`. */
   readonly uncached: ReadonlySet<string>;
+  /** The descriptor from `openManual`. */
+  readonly manual: number | undefined;
 }
 
 /** Passes `launch` to all threads that are started from now on. */
@@ -44,4 +47,10 @@ export function threadEntry(module: URL): URL {
 /** Whether the server's code had to be compiled, because the build's cache did not fit. */
 export function lacksCodeCache(): boolean {
   return sharedLaunch()?.uncached.has('taosd') === true;
+}
+
+/** Reads the manual of the release that this server was started from. Without the launcher it is empty. */
+export async function readOwnManual(): Promise<SiteFile[]> {
+  const descriptor = sharedLaunch()?.manual;
+  return descriptor === undefined ? [] : readManual(descriptor);
 }

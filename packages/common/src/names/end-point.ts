@@ -1,5 +1,8 @@
 const PORT_MAX = 65_535;
 
+/** The REST port of a dnode is its `serverPort` plus this offset. */
+export const REST_OFFSET = 11;
+
 /** The parts of `host[:port]`. */
 export interface EndPointParts {
   readonly host: string;

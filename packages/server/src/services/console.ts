@@ -1,5 +1,6 @@
-/** Wires up the web console: its static page and its event stream. */
-import { siteRoutes } from '@tdnode/http';
+/** Wires up the web console: its static page, its event stream, and the manual. */
+import { readOwnManual } from '@tdnode/common';
+import { manualRoutes, siteRoutes } from '@tdnode/http';
 import {
   ClusterWatch,
   requireConsoleCapacity,
@@ -21,10 +22,10 @@ export interface Console {
   close(): void;
 }
 
-/** Returns the routes for the page and for the events of `watch`. */
+/** Returns the routes for the page, for the manual and for the events of `watch`. */
 export function consoleRoutes(watch: EventSource): FastifyPluginAsync[] {
   const files = async () => (await import('@tdnode/console')).files;
-  return [eventRoute(watch), siteRoutes(files)];
+  return [eventRoute(watch), siteRoutes(files), manualRoutes(readOwnManual)];
 }
 
 type Parts = Pick<Core, 'config' | 'clock' | 'dnode' | 'monitor' | 'memory'>;

@@ -1,11 +1,12 @@
 /** Derives coordinator and REST settings from the parameters. They are the same in every HTTP thread. */
 import {
+  REST_OFFSET,
   compatibilityOf,
   listenAddress,
   parseSqlDialect,
+  type Clock,
   type Config,
   type Logger,
-  type Clock,
   type ReloadableRemotes,
   type RequestConfig,
   type SharedSettings,
@@ -18,8 +19,6 @@ import { capsOf, queryMemoryBytes } from '../memory/memory-limit.ts';
 import { restTls } from './rest-tls.ts';
 import { StartupError } from '../startup-error.ts';
 
-/** The REST port is `serverPort` plus this offset. */
-export const REST_OFFSET = 11;
 /** Open responses of `/rest/subscribe` on one dnode. */
 const MAX_STREAMS = 1000;
 

@@ -3,7 +3,7 @@
  * taos.cfg.
  */
 import { SqlClient } from '@tdnode/client';
-import type { Clock, TaosError } from '@tdnode/common';
+import { REST_OFFSET, type Clock, type TaosError } from '@tdnode/common';
 import { NetworkError } from '@tdnode/contracts';
 import type { ClientTls } from '@tdnode/rpc';
 
@@ -44,6 +44,13 @@ export async function connect(options: ConnectOptions): Promise<SqlClient> {
     }
   }
   throw last!;
+}
+
+/** The URL of a dnode's REST port, such as `http://hadoop1:6041` for `hadoop1:6030`. */
+export function restOrigin(endPoint: string, tls: ClientTls | undefined): string {
+  const colon = endPoint.lastIndexOf(':');
+  const port = Number(endPoint.slice(colon + 1)) + REST_OFFSET;
+  return `${tls === undefined ? 'http' : 'https'}://${endPoint.slice(0, colon)}:${port}`;
 }
 
 /** Formats the seconds since `startedMs` as printed after every result: `0.001604`. */

@@ -2,15 +2,14 @@
  * `-n`: network diagnostics. The exit status is 0 on success and 1 on failure. For `startup`, 0
  * means that taosd is serving, so it can be used as a readiness probe.
  */
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, REST_OFFSET, TaosError } from '@tdnode/common';
 import { NetworkError } from '@tdnode/contracts';
 import type { NetRole } from '../options/arguments.ts';
 import type { Screen } from '../run/screen.ts';
 import { TESTED_PORTS, openEcho, probeTcp, testEcho } from './echo.ts';
 
-/** Offsets of a dnode's ports from serverPort. */
+/** Offset of the replication port from serverPort. */
 const SYNC_OFFSET = 10;
-const REST_OFFSET = 11;
 
 /** The settings and dependencies of a network test. */
 export interface NetTest {

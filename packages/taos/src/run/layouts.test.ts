@@ -32,6 +32,7 @@ async function printed(script: string, result: Result, width?: number, db = 'd')
     screen,
     clock: systemClock,
     zone: timeZone('UTC'),
+    manual: { folder: '/nowhere', origin: 'http://h1:6041' },
     isRawTime: false,
     isInteractive: width !== PIPE,
     isStrict: false,

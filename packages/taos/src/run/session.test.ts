@@ -40,6 +40,7 @@ function session(
     screen,
     clock: { now: () => 0, monotonic: () => (time += 1.604) },
     zone: timeZone('UTC'),
+    manual: { folder: '/nowhere', origin: 'http://h1:6041' },
     isRawTime: false,
     isInteractive: false,
     isStrict: false,
@@ -372,3 +373,11 @@ test.each([true, false])(
     expect(screen.out.includes('run: undo 17\n')).toBe(isInteractive);
   },
 );
+
+test('help names the manual on the server, also if this program has none to search', async () => {
+  const { run, screen } = session(() => numbers(0));
+  await run.run('help');
+  expect(screen.out).toContain('The manual is at http://h1:6041/manual/\n');
+  await run.run('HELP  a&b c ');
+  expect(screen.out).toContain('Search the manual at http://h1:6041/manual/?q=a%26b%20c\n');
+});

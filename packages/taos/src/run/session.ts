@@ -15,7 +15,8 @@ import { readStatement, type FileSource, type Statement } from '../statement/sta
 import { returnsUserData } from '../statement/user-data.ts';
 import { dumpFile } from './dump-files.ts';
 import { fullPath, systemCodeOf } from './files.ts';
-import { helpText } from './help.ts';
+import { commandHelp } from './help.ts';
+import { manualHelp, type ManualPlace } from './manual-help.ts';
 import type { Screen } from './screen.ts';
 import { runEncodedScript, type Outcome } from './script.ts';
 import { doubtOf } from './slips.ts';
@@ -31,6 +32,7 @@ export interface SessionOptions {
   readonly screen: Screen;
   readonly clock: Clock;
   readonly zone: TimeZone;
+  readonly manual: ManualPlace;
   readonly isRawTime: boolean;
   /** Whether long results are cut off at SHOWN_ROWS. */
   readonly isInteractive: boolean;
@@ -117,7 +119,7 @@ export class Session {
         if (this.#options.isInteractive) await screen.write('\x1b[H\x1b[2J');
         return 'ok';
       case 'help':
-        await screen.write(helpText);
+        await screen.write(await this.#help(statement.subject));
         return 'ok';
       case 'setWidth':
         this.#stringWidth = statement.width;
@@ -386,6 +388,11 @@ export class Session {
         : `Query OK, ${rows} in database`;
     await screen.write(`${outcome} (${seconds}s)\n\n`);
     return 'ok';
+  }
+
+  async #help(subject: string): Promise<string> {
+    const { manual } = this.#options;
+    return subject === '' ? commandHelp(manual.origin) : manualHelp(subject, manual);
   }
 
   #style(): Style {

@@ -21,6 +21,12 @@ test.each<[string, LineSource, string, string[]]>([
       'drop table t',
     ],
   ],
+  [
+    'help with a subject',
+    'terminal',
+    "help what's new\nselect 1;",
+    ["help what's new", 'select 1'],
+  ],
   ['a multi-line statement', 'terminal', 'select\n*\nfrom t;', ['select\n*\nfrom t']],
   [
     'two statements on one line',

@@ -25,7 +25,8 @@ export type FileOptions = Readonly<Record<string, string>>;
 
 /** A statement as the shell understands it. */
 export type Statement =
-  | { readonly kind: 'empty' | 'quit' | 'clear' | 'help' | 'showDialect' }
+  | { readonly kind: 'empty' | 'quit' | 'clear' | 'showDialect' }
+  | { readonly kind: 'help'; /** Empty for the shell's own commands. */ readonly subject: string }
   | { readonly kind: 'setWidth'; /** undefined: the default. */ readonly width: number | undefined }
   | {
       readonly kind: 'setDialect';
@@ -49,7 +50,7 @@ export type Statement =
 
 const QUIT = /^\s*(?:quit|q|exit)\s*$/i;
 const CLEAR = /^\s*clear\s*$/i;
-const HELP = /^\s*(?:help|\?)\s*$/i;
+const HELP = /^\s*(?:help|\?)(?<subject>\s[^]*)?$/i;
 const SET_WIDTH = /^\s*set\s+max_binary_display_width\s+(default|[1-9]\d{0,8})\s*$/i;
 const SET_DIALECT = /^set\s+dialect\b(.*)/is;
 const SOURCE = /^source\s+(\S.*)/is;
@@ -64,7 +65,8 @@ export function readStatement(text: string): Statement {
   if (mask.trim() === '') return { kind: 'empty' };
   if (QUIT.test(text)) return { kind: 'quit' };
   if (CLEAR.test(text)) return { kind: 'clear' };
-  if (HELP.test(text)) return { kind: 'help' };
+  const help = HELP.exec(text);
+  if (help !== null) return { kind: 'help', subject: help.groups!['subject']?.trim() ?? '' };
   const width = SET_WIDTH.exec(text)?.[1];
   if (width !== undefined) {
     const isDefault = width.toLowerCase() === 'default';

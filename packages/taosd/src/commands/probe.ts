@@ -2,20 +2,19 @@
 import http from 'node:http';
 import https from 'node:https';
 import { connect } from 'node:net';
-import { ownServerHost, type Config } from '@tdnode/common';
+import { REST_OFFSET, ownServerHost, type Config } from '@tdnode/common';
 import { reasonOf } from '@tdnode/server';
 
 /** `healthy`: the process serves. `ready`: it also reaches its cluster and answers statements. */
 export type ProbeKind = 'healthy' | 'ready';
 
-const REST_PORT_OFFSET = 11;
 const TIMEOUT_MS = 3000;
 
 /** Resolves with undefined if the server is in the state `kind`, and otherwise with the reason. */
 export async function probe(config: Config, kind: ProbeKind): Promise<string | undefined> {
   const hasRest = config.http === 1;
   const host = ownServerHost(config.listenHost);
-  const port = config.serverPort + (hasRest ? REST_PORT_OFFSET : 0);
+  const port = config.serverPort + (hasRest ? REST_OFFSET : 0);
   try {
     if (!hasRest) return await accepts(host, port);
     const status = await statusOf(host, port, `/-/${kind}`, config.restfulTls === 'require');

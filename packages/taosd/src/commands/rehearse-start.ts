@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import {
+  REST_OFFSET,
   listenAddress,
   silentLogger,
   systemClock,
@@ -14,7 +15,6 @@ import {
   capsOf,
   reducedSettings,
   requiresPostgresTls,
-  REST_OFFSET,
   restSettings,
   StartupError,
   reasonOf,

@@ -2,9 +2,7 @@
 import fs from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
-import { isMissingFile, releaseName, type Config } from '@tdnode/common';
-
-const REST_PORT_OFFSET = 11;
+import { REST_OFFSET, isMissingFile, releaseName, type Config } from '@tdnode/common';
 
 /** Whether this user may write into `folder`, or create it. */
 function isWritable(folder: string): boolean {
@@ -48,7 +46,8 @@ export function welcomeLines({ configDir, dataDir, logDir, serverPort }: Config)
     `${releaseName} is running with default settings (there is no ${path.join(configDir, 'taos.cfg')}).`,
     `  data     ${dataDir}`,
     `  logs     ${logDir}`,
-    `  console  http://localhost:${serverPort + REST_PORT_OFFSET}  (user root; the initial password is taosdata)`,
+    `  console  http://localhost:${serverPort + REST_OFFSET}  (user root; the initial password is taosdata)`,
+    `  manual   http://localhost:${serverPort + REST_OFFSET}/manual/`,
     '  shell    taos -h localhost',
     'For a new application, begin with: alter cluster sqlDialect 3',
     'Press Ctrl-C to stop it.',

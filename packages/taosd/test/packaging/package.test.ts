@@ -105,6 +105,7 @@ test.each([
     return (await fetch(taosd.rest + page, { headers })).text();
   };
   expect(await get('/')).toContain('<script');
+  expect(await get('/manual/query/pivot')).toContain(`<title>Pivot · TDnode ${version}</title>`);
   expect(await get('/metrics')).toContain(
     `tdnode_build_info{release="${version}",commit="${commit}"} 1`,
   );
@@ -121,6 +122,7 @@ test.each([
     String(taosd.port),
     ...'-d d -t 10 -n 1000 -y'.split(' '),
   );
+  expect(await tool('taos', '-s', 'help pivot')).toContain('/manual/query/pivot\n');
   await tool('taosdump', '-o', 'dump', '-D', 'd');
   await tool('taos', '-s', 'drop database d');
   await tool('taosdump', '-i', 'dump');

@@ -1,11 +1,9 @@
 import type { CollectedRows, CellValue } from '@tdnode/client';
-import { ErrorCode, TaosError, type SqlType } from '@tdnode/common';
+import { ErrorCode, REST_OFFSET, TaosError, type SqlType } from '@tdnode/common';
 import { Pool } from 'undici';
 import type { Connection } from '../job.ts';
 import type { Transport } from './transport.ts';
 
-/** Offset of the REST port from serverPort. */
-const REST_OFFSET = 11;
 const ROUNDS = 20;
 const PAUSE_MS = 250;
 
