@@ -62,7 +62,7 @@ const WRITES_UNDER_WAY_BYTES = 16 * 1024 ** 2;
  */
 const CRITICAL_SHARE = 3 / 4;
 
-/** Stands in the ledger for a minimum that does not depend on the disk's size. */
+/** The value of `minimumShare` in the ledger if the minimum does not depend on the disk's size. */
 const NO_SHARE = 0;
 
 /** The file system's own figures, which include what other programs store. */
@@ -152,7 +152,8 @@ export class DiskAccount {
     // Lent files go when their user ends, so nothing is given up to reach the minimum in their place.
     // The working room is needed now, so there they count as used.
     const minimal = this.minimalFreeBytes - this.total('lent');
-    // If writes are waiting, they would use up a bare working room at once. So a headroom more is freed.
+    // Writes that are waiting would use up the working room as soon as it is free, so the shortfall
+    // then includes the headroom as well.
     const forWrites = this.total('delayed') > 0 ? this.headroomBytes : 0;
     const working = this.#workingRoom(this.total('keptInSegments')) + forWrites;
     return Math.max(0, Math.ceil(Math.max(minimal, working) - this.settledBytes));
@@ -174,7 +175,7 @@ export class DiskAccount {
     return this.#ledger.total(entry);
   }
 
-  /** Returns a place for one owner's entries. */
+  /** Returns a new `LedgerShare`, through which one owner adds its bytes to the disk's totals. */
   newShare(): LedgerShare {
     return new LedgerShare(this.#ledger, this.#thread);
   }
@@ -252,7 +253,10 @@ export class DiskAccount {
     return free - this.floorFor(work) - this.total('promised');
   }
 
-  /** The settled space below which the disk is critical. Garbage needs a rewrite too, so it counts. */
+  /**
+   * The settled space below which the disk is critical. Garbage is counted with the kept rows,
+   * because it too can only be freed by a rewrite.
+   */
   get #criticalRoom(): number {
     return this.#workingRoom(this.total('keptInSegments') + this.total('garbage'), CRITICAL_SHARE);
   }

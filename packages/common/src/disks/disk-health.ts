@@ -40,7 +40,10 @@ export interface DiskStatus extends DiskFigures {
   readonly readWaitMs: Readonly<Record<ReadWaiter, number>>;
 }
 
-/** A query or a background job waits by itself. When an engine's thread waits, so does all its work. */
+/**
+ * What waits for a read from the disk. A query or a background job delays only itself; a blocked
+ * engine `thread` delays all the work of that engine.
+ */
 export type ReadWaiter = 'query' | 'background' | 'thread';
 
 /** A `DiskHealth` in a form that can be passed to another thread. */

@@ -91,8 +91,9 @@ export class DiskLedger {
   }
 
   /**
-   * To be called before the file system is asked for its free space. The result takes the answer.
-   * Work that ends in between must not look like a shortage.
+   * Call this before asking the file system for its free space, and pass the answer to the returned
+   * function. That adds the larger of the `written` totals from before and after the reading, so
+   * that work which removes its output in between does not look like a shortage.
    */
   beginReading(): (freeBytes: number) => void {
     const before = this.total('written');

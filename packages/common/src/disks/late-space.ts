@@ -1,6 +1,7 @@
 /**
- * Removed bytes are awaited for this long. Btrfs shows them at its next commit, by default within
- * 30 s. Writes may hide their return, and a snapshot of the file system may hold them for good.
+ * How long the bytes of a removed file count as free without the file system showing them. Btrfs
+ * shows them at its next commit, by default within 30 s. A limit is needed because they may never
+ * be seen: new writes can mask the rise, and a snapshot of the file system can keep the blocks.
  */
 export const LATE_SPACE_MS = 45_000;
 
@@ -13,7 +14,11 @@ const Cell = { removed: 0, closed: 1, lastFree: 2 } as const;
 
 /**
  * The space of removed files that the file system does not show as free yet, as on btrfs and ZFS.
- * Without it, a shortage would seem to last, and would give up ever more. All threads share it.
+ * All threads share it.
+ *
+ * For example, a file of 100 MiB is removed, and the free space does not change. `bytes` is then
+ * 100 MiB, which the account adds to the free space until that rises by as much, or `LATE_SPACE_MS`
+ * have passed. Otherwise the shortage would seem to last, and more data would be given up for it.
  */
 export class LateSpace {
   static readonly BYTES = Object.keys(Cell).length * BigInt64Array.BYTES_PER_ELEMENT;
@@ -31,12 +36,13 @@ export class LateSpace {
 
   /** Notes the removal of `bytes`, during which the free space rose by `riseBytes`. */
   noteRemoval(bytes: number, riseBytes: number): void {
-    // The space has come back, and other threads' writes have taken the difference.
+    // A rise of at least half means that the file system has freed the space at once. The rest is
+    // assumed to have gone to concurrent writes.
     if (riseBytes >= bytes / 2) return;
     Atomics.add(this.#cells, Cell.removed, BigInt(bytes - Math.max(0, riseBytes)));
   }
 
-  /** Takes each reading of the free space. A rise is awaited space that has come back. */
+  /** Call this with each reading of the free space. A rise is subtracted from the awaited bytes. */
   noteFree(freeBytes: number): void {
     // A file system in memory may have no size.
     if (freeBytes === Infinity) return;
@@ -45,7 +51,10 @@ export class LateSpace {
     if (riseBytes > 0) this.#closeUpTo(this.#get(Cell.closed) + riseBytes);
   }
 
-  /** Stops awaiting what is overdue. One thread calls this regularly, with its monotonic time. */
+  /**
+   * Stops counting the bytes that were removed `LATE_SPACE_MS` or longer ago. One thread calls this
+   * regularly, with its monotonic time.
+   */
   expire(nowMs: number): void {
     const history = this.#history;
     if (this.bytes > 0) history.push({ atMs: nowMs, removed: this.#get(Cell.removed) });

@@ -5,7 +5,10 @@ const CHECK_BYTES = 256 * 1024;
 
 const MIB = 1024 ** 2;
 
-/** Background work does not fit. The code makes callers treat it like a full disk, which it prevents. */
+/**
+ * Thrown if the disk cannot spare the space for background work. Its `code` is `ENOSPC`, so callers
+ * handle it as they handle a full disk.
+ */
 export class NoRoomError extends Error {
   override readonly name = 'NoRoomError';
   readonly code = 'ENOSPC';
@@ -59,7 +62,7 @@ export class Reservation {
       const balance = this.#balance();
       if (balance < 0) throw new NoRoomError(needed, needed + balance);
     } catch (error) {
-      // Withdrawn at once, so that other work need not give up for the same lack.
+      // Release the promised bytes at once, or other running work would count them and fail too.
       this.#share.set('promised', 0);
       throw error;
     }

@@ -5,8 +5,9 @@ export const SPACE_LIMIT_MS = 10_000;
 const Cell = { bytes: 0, endMs: 1 } as const;
 
 /**
- * What a refused write shows about a disk: it has no more space than was removed since. The file
- * system may report much more, because its figures leave out quotas and inodes. All threads share it.
+ * An upper bound on a disk's free space after a write was refused: only the bytes that were removed
+ * since then count as free. The file system may report much more, because its figures leave out
+ * quotas and inodes. All threads share it.
  */
 export class SpaceLimit {
   static readonly BYTES = Object.keys(Cell).length * Float64Array.BYTES_PER_ELEMENT;

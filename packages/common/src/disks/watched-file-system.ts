@@ -60,7 +60,8 @@ export function watchedFileSystem(
     rename: (from, to) => run(to, () => fs.rename(from, to), ENTRY_BYTES),
     unlink: (path) => remove(path, () => run(path, () => fs.unlink(path))),
     syncFolder: (path) => run(path, () => fs.syncFolder(path)),
-    // It is not watched: it is many system calls, and may rightly take minutes.
+    // This call is not reported to the watchdog, which would take it for a stall: it consists of
+    // many system calls, and can take minutes on a healthy disk.
     removeFolder: (path) => remove(path, () => fs.removeFolder(path)),
   };
 }
@@ -114,17 +115,20 @@ class DiskCalls {
 
   noteError(error: unknown): void {
     if (isDiskFault(error)) this.health.countError();
-    // The refusal of a large file leaves the disk `ok`, and nothing else would show how little is left.
+    // A large write that exceeds the quota does not mark the disk as full, and `statfs` does not
+    // show quotas. So this error is the only sign of how little space is left.
     if (isOverQuota(error)) this.health.ledger.limit.noteRefusal();
   }
 
   #makeRoom(error: unknown, neededBytes: number): boolean {
     const { reserve } = this.health.shared;
     if (!isOutOfSpace(error) || reserve === undefined) return false;
-    // A large file that does not fit is removed again, and the disk then still has room for others.
+    // A large file gets nothing from the reserve and does not mark the disk as full: its writer
+    // removes it again, which leaves room for smaller writes.
     if (neededBytes > largestDraw(reserve)) return false;
     this.health.markFull(error.message);
-    // Half is kept for the mnode, without which nothing can be dropped.
+    // Engines leave half of the reserve to the main thread, because the mnode must be able to write
+    // in order to drop anything.
     const keptBytes = this.#thread === MAIN_DISK_THREAD ? 0 : reserve.bytes / 2;
     return drawOnReserve(reserve, neededBytes, keptBytes);
   }

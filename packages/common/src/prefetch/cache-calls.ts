@@ -74,7 +74,10 @@ export class CacheCalls {
     return missing;
   }
 
-  /** Some sandboxes call every page cached, even one beyond the end of the file. */
+  /**
+   * Tests whether `mincore` can be trusted. Some sandboxes report every page as cached, even one
+   * beyond the end of the file.
+   */
   #testTruth(descriptor: number): boolean | undefined {
     const from = 2 * fstatSync(descriptor).size + 2 ** 30;
     const map = this.#askKernel(descriptor, { from, to: from + 1 });

@@ -19,9 +19,9 @@ interface Stretch {
 }
 
 /**
- * Loads files in the background for a copy that requests drive, and evicts them behind it. Such a
- * reader usually goes forwards, but may repeat or skip a part. It calls `mayRead` before each read
- * and `pass` afterwards. Its owner must call `close`.
+ * Loads files in the background for a copy that is driven by requests, and evicts the bytes that it
+ * has read. Such a reader usually goes forwards, but may repeat or skip a part. It calls `mayRead`
+ * before each read and `pass` afterwards. Its owner must call `close`.
  */
 export class CopyPrefetch {
   readonly #loads: LoadQueue;
@@ -89,7 +89,10 @@ export class CopyPrefetch {
     return stretch.prefetch.reach(to) && this.#isStillCached(read);
   }
 
-  /** Another copy of the same file evicts bytes that this one has found cached, or has loaded too. */
+  /**
+   * Checks that loaded bytes are still cached, and loads them once more if not. Another copy of the
+   * same file may have evicted them.
+   */
   #isStillCached(read: FileRange): boolean {
     const wasReloaded = this.#reload?.path === read.path && this.#reload.from === read.position;
     this.#endReload();

@@ -6,14 +6,18 @@ import { MAX_LOAD_BYTES, type FileCache, type FileRange, type WantedRange } from
 /** Background loads that run at once if no query needs the disk. One always may, so that no job starves. */
 const MAX_BACKGROUND_LOADS = 4;
 /**
- * A load takes more small ranges, up to this many, as long as loads take less than `QUICK_LOAD_MS`.
- * So a fast disk gets a deep queue, while on a slow one no sync and no short query waits behind it.
+ * One load combines up to this many small ranges, and the number grows only while loads take less
+ * than `QUICK_LOAD_MS`. A fast disk thus gets a deep queue, while on a slow one no sync or short
+ * query waits behind a long load.
  */
 const MAX_LOAD_RANGES = 8;
 const QUICK_LOAD_MS = 25;
 /** The share of the slots that syncs may take, so that loads go on during slow ones. */
 const SYNC_SHARE = 1 / 4;
-/** After a read from a disk, reads are checked beforehand for this long. */
+/**
+ * After a read that needed the disk, the thread is *wary* for this long: it asks whether bytes are
+ * cached before it reads them.
+ */
 const WARY_MS = 10_000;
 /** Load numbers wrap at this, to fit their cell in `DiskHealth`. */
 const MAX_LOAD_NUMBER = 2 ** 30;
@@ -195,7 +199,8 @@ export class LoadQueue {
       if (diskBytes > 0) {
         this.#waryUntil = now + WARY_MS;
         disk?.countRead(diskBytes, now - began);
-        // A system that does not tell what is cached takes no advice either.
+        // The depth does not grow on a system that cannot tell what is cached. That has no
+        // `posix_fadvise` either, so it would read the ranges one after another.
         this.#adaptDepth(missing !== undefined && now - began < QUICK_LOAD_MS);
       }
       this.#freeSlot(running);

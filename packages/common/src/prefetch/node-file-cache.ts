@@ -4,7 +4,10 @@ import { isSystemError } from '../fs/system-errors.ts';
 import { Advice, CacheCalls } from './cache-calls.ts';
 import { MAX_LOAD_BYTES, type FileCache, type FileRange, type WantedRange } from './file-cache.ts';
 
-/** The threads of the pool unless `UV_THREADPOOL_SIZE` is set. So many are never used for loads. */
+/**
+ * The size of Node.js's thread pool unless `UV_THREADPOOL_SIZE` is set. This many threads are left
+ * to other work than loads.
+ */
 const DEFAULT_POOL_THREADS = 4;
 /** More requests at once make a disk no faster, and delay the syncs of the WAL. */
 const MAX_LOADS = 16;
@@ -57,8 +60,9 @@ export class NodeFileCache implements FileCache {
   }
 
   /**
-   * The first range is read. The others are requested by advice, which takes a fifth of the CPU
-   * time and no thread. They travel side by side, so they have usually arrived with the first.
+   * The first range is read. The others are requested with `posix_fadvise`, which takes a fifth of
+   * the CPU time and no thread. The disk serves them in parallel, so they have usually arrived when
+   * the first has.
    */
   #loadFrom(descriptor: number, ranges: readonly FileRange[], done: LoadDone): void {
     const missing = this.#missingParts(descriptor, ranges);

@@ -1,7 +1,10 @@
 /** Lets work that reads table after table load the rows of many tables at once. */
 import { coldPrefetcher } from './prefetcher.ts';
 
-/** A group is at most this many times as large as the one before, which bounds what a limit wastes. */
+/**
+ * A group is at most this many times as large as the one before. That bounds the wasted loads if a
+ * `limit` ends the query early.
+ */
 const GROWTH = 4;
 const MAX_GROUP_TABLES = 16_384;
 /** A group aims at this share of a round, so that it is loaded whole even if its tables are larger. */

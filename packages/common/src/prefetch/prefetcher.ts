@@ -2,6 +2,10 @@
  * Lets synchronous code read files without waiting for a disk. The code asks for its bytes ahead,
  * and yields; its driver resumes it when they are in the system's cache. See
  * docs/internals/decisions/0016-cold-reads.md.
+ *
+ * For example, a query reads directly until one read misses the cache. From then on it is *cold*:
+ * it requests the blocks that it will need next, a *round* of bytes at a time, and yields while
+ * Node.js's thread pool loads them. The engine serves other work in the meantime.
  */
 import { MAX_LOAD_BYTES, type FileRange, type WantedRange } from './file-cache.ts';
 import type { FinishedLoad, LoadQueue, ReadPriority } from './load-queue.ts';
@@ -10,9 +14,15 @@ import type { FinishedLoad, LoadQueue, ReadPriority } from './load-queue.ts';
 const THREAD_ROUND_BYTES = 64 << 20;
 const MAX_ROUND_BYTES = 16 << 20;
 const MIN_ROUND_BYTES = 256 << 10;
-/** A query's first reads are checked, if the thread is wary. Later ones are only timed. */
+/**
+ * If the thread is wary (see `LoadQueue.isWary`), a query's first reads are checked against the
+ * cache beforehand. Later ones are only timed.
+ */
 const CHECKED_READS = 32;
-/** From this many cached reads on, only one in `SAMPLED_READS` is timed, since that costs a scan of small blocks 5 %. */
+/**
+ * After this many cached reads, only one in `SAMPLED_READS` is timed. Timing every read would slow
+ * a scan of small blocks by 5 %.
+ */
 const TIMED_READS = 256;
 const SAMPLED_READS = 4;
 
@@ -89,9 +99,13 @@ export class Prefetcher implements DiskReads {
     return this.#hasMissedInStep || this.isWaiting;
   }
 
-  /** The most bytes to ask for at a time. Many readers take less, so that nothing is evicted unread. */
+  /**
+   * The most bytes to request at a time. It shrinks with the number of cold queries, so that the
+   * system evicts nothing before it is read.
+   */
   get roundBytes(): number {
-    // Every vnode is scrubbed nearly all the time, so background jobs must not shorten the rounds.
+    // Background jobs are not counted: every vnode is being scrubbed nearly all the time, so they
+    // would always shorten the rounds.
     const share = THREAD_ROUND_BYTES / Math.max(1, this.#queue.coldReaders.query);
     return Math.max(MIN_ROUND_BYTES, Math.min(MAX_ROUND_BYTES, Math.floor(share)));
   }
