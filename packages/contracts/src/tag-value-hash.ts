@@ -8,7 +8,10 @@ import { endOfValue, isTextAt, startOfText, valueAt } from './encoded-tags.ts';
 const FNV_OFFSET = 0x811c9dc5 | 0;
 const FNV_PRIME = 0x01000193;
 
-/** Stands for every value of a tag. A value that happens to have this hash only widens the choice. */
+/**
+ * The value hash that stands for every value of a tag. If a real value has this hash, selects only
+ * ask more vgroups than they need.
+ */
 export const ANY_VALUE = 0;
 
 const number = new DataView(new ArrayBuffer(8));

@@ -44,7 +44,11 @@ export const sourceLoss = struct({
 });
 export type SourceLoss = TypeOf<typeof sourceLoss>;
 
-/** Whether a delete names single rows, which are wrong rather than old. Results follow it, and outlast any other. */
+/**
+ * Whether a delete corrects wrong rows rather than discarding old ones: it names a single time, or
+ * is marked as a retraction. Stored results are updated after a correction. Any other delete is a
+ * loss, and leaves them as they are.
+ */
 export function isCorrection(deleted: {
   readonly from: number;
   readonly to: number;
@@ -55,7 +59,10 @@ export function isCorrection(deleted: {
 
 /** The shape of a `StreamSource`. */
 export const streamSource = struct({
-  /** Expiry removes no row from this window start on. Omitted until the query has run: it holds all. */
+  /**
+   * The hold: expiry removes no row from this window start on. It is omitted until the query has
+   * run, and all rows are held until then.
+   */
   heldFrom: optional(f64),
   /** Oldest first. A rollup has none, because it follows deletes. */
   losses: list(sourceLoss),
@@ -65,9 +72,15 @@ export const streamSource = struct({
       id: f64,
       from: f64,
       to: f64,
-      /** It follows the end of a loss, and has left the other losses whole. */
+      /**
+       * Set if the end of a loss has caused it. Unlike `recalculate`, it has not removed its range
+       * from the other losses.
+       */
       isAutomatic: since(Level.undoneLosses, bool),
-      /** The former names of tables that are back under others. A successor's results no longer stand for their rows. */
+      /**
+       * The former names of tables that were undropped under new ones. The results under such a
+       * name, which another table may have continued, must stop counting their rows.
+       */
       formerNames: since(Level.resultOwners, list(string)),
       /** The child tables that are back, each from its first to its last row when it was dropped. */
       returned: since(Level.returnedTables, list(struct({ table: string, from: f64, to: f64 }))),
@@ -91,7 +104,10 @@ export const NO_RESULTS = '';
 /** Maximum entries of `resultOwners` in one record or response. */
 export const RESULT_OWNERS_MAX = 4096;
 
-/** The result table of each source table. Where tables have continued one another, the last owns it. */
+/**
+ * The result table of each source table. If several source tables have written to the same one in
+ * turn, the last owns it.
+ */
 export const resultOwners = list(struct({ uid: f64, child: string }));
 export type ResultOwner = TypeOf<typeof resultOwners>[number];
 

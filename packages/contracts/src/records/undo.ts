@@ -24,18 +24,21 @@ export type RetaggedTable = TypeOf<typeof retaggedTable>;
 
 /** What a statement did, and so where its earlier values are. */
 const effect = union({
-  /** They are in the undo logs of the vgroups. */
+  /** The earlier rows are in the undo logs of the vgroups. */
   rows: variant(0, {
     verb: oneOf('delete', 'update'),
     rows: f64,
     /** Whether each of the vgroups got a part of the statement, and so must have an undo file. */
     isInEachVgroup: bool,
   }),
-  /** They are here, in the order of `tagIds`. */
+  /** The earlier tags are in this record, in the order of `tagIds`. */
   tags: variant(1, { tagIds: list(u16), tables: list(retaggedTable) }),
-  /** They are still in the rows or the tags, under the id of the dropped column. */
+  /** The values are still in the rows or the tags, under the id of the dropped column. */
   column: variant(2, { isTag: bool, column }),
-  /** They are the dropped tables that have its id. Of its `matches`, some may be `purged` since. */
+  /**
+   * The dropped tables carry the change's id. `matches` counts them, and `purged` those that have
+   * been purged since.
+   */
   tables: variant(3, { matches: f64, purged: f64 }, { since: Level.batchedDrops }),
 });
 
@@ -54,7 +57,10 @@ export const undoableFields = {
   effect,
 };
 
-/** What an undo has left of one vgroup's rows: spans of stored times, by table. All others have returned. */
+/**
+ * The rows of one vgroup that an undo has not restored, as spans of stored times by table. All its
+ * other rows are back.
+ */
 export const undoRemainder = struct({
   vgId: u32,
   spans: list(struct({ uid: f64, from: f64, to: f64 })),
@@ -70,7 +76,10 @@ export const undoable = struct({
   ...undoableFields,
   /** Only for the vgroups that an undo has read to their end. */
   remainders: since(Level.undoProgress, list(undoRemainder)),
-  /** It covers further tables or supertables, which it does not list. `table` is only the first. */
+  /**
+   * Set if the change covers further tables or supertables, which it does not list. `table` is then
+   * only the first.
+   */
   isShared: since(Level.sharedChanges, bool),
 });
 
@@ -80,7 +89,7 @@ export type Undoable = TypeOf<typeof undoable>;
 /** A statement that has dropped or changed something, or was meant to, and that `undo` cannot take back. */
 export const unlistedFields = { sql: string, canUndrop: bool };
 
-/** It has followed the changes whose ids are below `nextId`. */
+/** An unlisted statement. It ran after the changes whose ids are below `nextId`. */
 export const unlisted = struct({ ...unlistedFields, nextId: f64 });
 
 /** See `unlisted`. */

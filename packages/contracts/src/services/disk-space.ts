@@ -2,7 +2,7 @@
 import { advisory, count, f64, list, oneOf, optional, struct, type TypeOf } from '@tdnode/codec';
 import { Level } from '../levels.ts';
 
-/** A vnode reports at most this many holdings of a kind; beyond that it joins neighbours. */
+/** A vnode reports at most this many holdings of a kind. If it has more, it merges neighbours. */
 export const HOLDINGS_PER_KIND = 256;
 const HOLDING_KINDS = ['undo', 'dropped', 'retainedWal'] as const;
 const MAX_CLOSED_VNODES = 65_536;
