@@ -16,7 +16,7 @@ export class CacheInvalidator {
   readonly close: () => void;
   readonly #invalidate: (change: CatalogChange) => void;
   readonly #lookups = new Set<{ readonly db: string; readonly changes: CatalogChange[] }>();
-  /** The stored results whose changes have yet to be passed on again. */
+  /** The number of possibly stale results in the cache whose invalidation is still pending. */
   #outdated = 0;
 
   constructor(mnode: Pick<MnodeService, 'onChange'>, invalidate: (change: CatalogChange) => void) {

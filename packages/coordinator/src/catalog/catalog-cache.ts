@@ -24,11 +24,17 @@ const TABLE_BYTES = 90;
 const MAX_SCHEMAS = 65_536;
 /** A schema takes about as much memory as this many tables. */
 const TABLES_PER_SCHEMA = 10;
-/** Fewer evicted tables than this are not worth looking up the others again. */
+/**
+ * The cache is cleared to reclaim the ordinals of evicted tables only if there are at least this
+ * many, since all other tables must then be looked up again.
+ */
 const MIN_UNUSED_TABLES = 10_000;
 /** The share of its entries that a full cache keeps. */
 const KEPT_SHARE = 7 / 8;
-/** After this many evictions, which replace the cache's size twice, the kept tables must have been used. */
+/**
+ * After this many evictions, which together remove twice the cache's size, the cache is cleared
+ * unless most of its tables were used.
+ */
 const EVICTIONS_PER_REVIEW = 16;
 /** The schema slot of a table whose schema was evicted. */
 const NO_SCHEMA = 0xffffffff;
@@ -38,7 +44,10 @@ interface Database {
   readonly tables: NameMap;
 }
 
-/** A supertable or normal table with a `keep` of its own or a rollup, whose old rows need a closer look. */
+/**
+ * A supertable or normal table with a `keep` of its own or a rollup, so that the database's `keep`
+ * alone does not decide whether an old row is accepted.
+ */
 export interface LimitedSchema {
   readonly database: DbMeta;
   /** The first of its tables that was looked up. */
@@ -185,13 +194,13 @@ export class CatalogCache implements InsertCatalog {
     };
   }
 
-  /** False if the database is cached as it was before or after another split. */
+  /** False if the cached description of the database has other splits than this one. */
   hasSplitsOf(database: DbMeta): boolean {
     const cached = this.#databases[this.databaseOrdinal(database.name)];
     return cached === undefined || splitsOf(cached.meta) === splitsOf(database);
   }
 
-  /** Whether tables that nobody has asked for yet are welcome. */
+  /** Whether the cache has room to prefetch tables that no statement has asked for yet. */
   get hasSpareRoom(): boolean {
     return this.#tables < this.#maxTables / 2;
   }
@@ -236,7 +245,7 @@ export class CatalogCache implements InsertCatalog {
     return this.#supertableFlags[table] === 1;
   }
 
-  /** Every write and select asks for it, so it marks the table as used. */
+  /** Also marks the table as used, since every write and select asks for its uid. */
   uid(table: number): number {
     this.#usedFlags[table] = 1;
     return this.#uids[table]!;
@@ -298,9 +307,10 @@ export class CatalogCache implements InsertCatalog {
   }
 
   /**
-   * Evicts the newest entries of a full cache. Fleets write to all their tables in turn, so the least
-   * recently used table would always be the one that is needed next. A cache whose entries are mostly
-   * dead is cleared. Either invalidates ordinals, so call it only between statements.
+   * Evicts the newest entries of a full cache. LRU would not work: devices write to all their
+   * tables in turn, so the least recently used table is the one that is needed next. If most
+   * entries are invalidated or unused, the cache is cleared instead. Both invalidate ordinals, so
+   * call this only between statements.
    */
   makeRoom(): void {
     const tables = this.#tables + this.#seriesKeyBytes / TABLE_BYTES;
@@ -318,7 +328,10 @@ export class CatalogCache implements InsertCatalog {
     if (hasAllSchemas) this.#keepSchemas(MAX_SCHEMAS * KEPT_SHARE);
   }
 
-  /** Returns whether most tables were used since the last call. If not, another fleet has replaced them. */
+  /**
+   * Returns whether most tables were used since the last call. If not, the workload has moved on to
+   * other tables, which evicting only the newest would never let in.
+   */
   #reviewUse(): boolean {
     let used = 0;
     for (let table = 0; table < this.#tables; table++) used += this.#usedFlags[table]!;
@@ -379,7 +392,8 @@ export class CatalogCache implements InsertCatalog {
     if (supertable !== undefined) {
       const supertables = this.#uidBySupertable.get(meta.db);
       const former = supertables?.get(supertable);
-      // The news of its drop may still be on its way, and would then find only the new supertable.
+      // A new supertable has taken the name. Invalidate the former one now: the notification of its
+      // drop may arrive later, and would find only the new one under that name.
       if (former !== undefined && former !== uid) {
         this.#invalidateSchema(former);
         this.#generation++;
@@ -480,7 +494,10 @@ export function storedName(name: string): InsertName {
 
 let lastChanged: { readonly name: string; readonly bytes: Uint8Array } | undefined;
 
-/** Each user with grants on tables has a cache, and all get the same change in turn. */
+/**
+ * Encodes a name, and caches the last result: each user with grants on tables has a cache, and all
+ * of them get the same change in turn.
+ */
 function changedName(name: string): Uint8Array {
   if (lastChanged?.name !== name) lastChanged = { name, bytes: Buffer.from(name) };
   return lastChanged.bytes;

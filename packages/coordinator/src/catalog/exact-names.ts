@@ -1,6 +1,6 @@
 /**
- * In dialect 2, `tbname = 'SN1'` also finds `sn1`. A statement that changes data must not take both,
- * so there a string that is the name of a table means only that table.
+ * In dialect 2, `tbname = 'SN1'` also finds `sn1`. A statement that changes data must not affect
+ * both tables, so in such a statement a string that exactly names a table matches only that one.
  */
 import { TABLE_NAME_MAX } from '@tdnode/common';
 import type { MnodeService, Session } from '@tdnode/contracts';

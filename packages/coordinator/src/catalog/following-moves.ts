@@ -42,7 +42,7 @@ async function lookUp(
   try {
     return (await mnode.database(db))?.vgroups.find((vgroup) => vgroup.vgId === vgId);
   } catch (error) {
-    // The mnode may have failed with the replica, whose failure is then the one to report.
+    // The mnode may have failed together with the replica. The replica's failure is then reported.
     if (error instanceof TaosError) return undefined;
     throw error;
   }

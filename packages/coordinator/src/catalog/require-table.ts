@@ -24,8 +24,8 @@ export async function requireTable(
 }
 
 /**
- * For a name that is not a table's: throws a clearer error if it is a view's. `describe` tells at
- * any feature level.
+ * Throws a specific error if a name that is not a table's is that of a view. It finds out with
+ * `describe`, which works at every feature level.
  */
 export async function refuseView(
   table: Pick<TableName, 'db' | 'name'>,

@@ -14,12 +14,15 @@ import type { CatalogCache } from './catalog-cache.ts';
 import { TagPages } from './tag-pages.ts';
 import { neighboursOf } from './neighbours.ts';
 
-/** Tag values and whole lookups may each take this much, or a quarter of the tables' limit. */
+/**
+ * The cached tag values and the cached whole lookups may each take this much, or a quarter of
+ * `catalogBytes` if that is less.
+ */
 const MAX_PART_BYTES = 16 * 1024 * 1024;
 /** The memory for a column, or for a part of a condition. */
 const ITEM_BYTES = 100;
 
-/** The part of `CoordinatorOptions` that it needs. */
+/** The part of `CoordinatorOptions` that a `SelectCatalog` needs. */
 interface CatalogSource {
   readonly mnode: MnodeService;
   readonly featureLevel: () => number;
@@ -30,8 +33,9 @@ interface CatalogSource {
 type WholeLookup = Omit<LookedUp, 'database'>;
 
 /**
- * Answers the lookups of selects from the tables that writes cache too, and keeps what only selects
- * need. A statement may use it while it `isCurrent`, or after `confirm`.
+ * Answers the lookups of selects from the table cache that writes use too, and caches what only
+ * selects need. No vnode would notice that a select was planned with stale metadata, so a statement
+ * may use this only while it `isCurrent`, or after `confirm`.
  */
 export class SelectCatalog {
   readonly tags: TagPages;
@@ -39,13 +43,19 @@ export class SelectCatalog {
   readonly #source: CatalogSource;
   readonly #freshness: CatalogFreshness;
   readonly #partBytes: number;
-  /** With the progress of rollups, whose frequent changes must not evict any table. */
+  /**
+   * The databases' descriptions, including the progress of rollups. They are cached apart from the
+   * tables, because that progress changes often and must not evict any table.
+   */
   readonly #descriptions = new Map<string, DbMeta>();
   /** By database and `keyOf`. */
   readonly #lookups = new Map<string, Map<string, WholeLookup>>();
-  /** What has been added to them since they were last cleared. */
+  /** The bytes added to `#lookups` since it was last cleared. */
   #lookupBytes = 0;
-  /** Increases with every change, so that a response that one has overtaken is not kept. */
+  /**
+   * Increases with every change. A response is not cached if a change has arrived while it was
+   * awaited.
+   */
   #generation = 0;
 
   constructor(tables: CatalogCache, freshness: CatalogFreshness, options: CatalogSource) {
@@ -69,12 +79,12 @@ export class SelectCatalog {
     return this.#source.featureLevel() >= Level.tagHistories;
   }
 
-  /** Whether it has the effects of all statements that have returned. */
+  /** Whether the cache reflects all statements that have returned. */
   get isCurrent(): boolean {
     return this.#freshness.isCurrent;
   }
 
-  /** Resolves once it has the effects of the statements that have returned so far. */
+  /** Resolves once the cache reflects the statements that have returned so far. */
   confirm(): Promise<void> {
     return this.#freshness.confirm();
   }
@@ -121,7 +131,8 @@ export class SelectCatalog {
     const { database, ...whole } = found;
     const neighbours =
       user === undefined ? await neighboursOf(found.tables, this.#tables, this.#source) : [];
-    // With a split whose news has yet to arrive, it would not fit the vgroups of the cached tables.
+    // Do not cache the result if a change has arrived meanwhile, or if it shows a split that has
+    // not been notified yet: the cached tables would still name their vgroups from before it.
     if (generation !== this.#generation || !this.#tables.hasSplitsOf(database)) return found;
     this.#tables.makeRoom();
     this.#tables.addDatabase(database);
@@ -140,7 +151,8 @@ export class SelectCatalog {
     whole: WholeLookup,
   ): void {
     const { tables, views = [] } = whole;
-    // No change announces a new child table, so an absent name must be asked for again.
+    // A lookup with a missing name is not cached, because no notification announces a new child
+    // table.
     const isFound = (name: string, at: number): boolean =>
       tables[at] !== undefined || views.some((view) => view.name === name);
     if (!names.every(isFound)) return;

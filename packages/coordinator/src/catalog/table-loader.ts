@@ -81,7 +81,8 @@ export class TableLoader {
    */
   async load(needs: InsertNeeds, skip?: SkipTable): Promise<void> {
     const cache = this.#cache;
-    // A full cache evicts its newest tables, so other statements could undo every load of a large one.
+    // A full cache evicts its newest tables, so other statements could evict those of a large
+    // insert after every load. Once that has happened, the next loads are protected.
     if (this.#hasMetEviction) return cache.withoutEviction(() => this.#load(needs, skip));
     const { evictions } = cache;
     await this.#load(needs, skip);
@@ -123,7 +124,10 @@ export class TableLoader {
     );
   }
 
-  /** `ensureChildTables` creates all or none, so after its refusal the mnode decides on each table. */
+  /**
+   * Like `#create`, but skips the tables that are refused. `ensureChildTables` creates all or none,
+   * so after a refusal the mnode is asked about each table.
+   */
   async #createSome(children: readonly ChildTable[], skip: SkipTable): Promise<void> {
     try {
       await this.#create(children);

@@ -1,18 +1,23 @@
 import type { DbMeta, DirectoryService, TagPage } from '@tdnode/contracts';
 import { chooseVgroups, type QueryPlan } from '@tdnode/query';
 
-/** A plan fetches at most this many pages, and takes the values of others to be in every vgroup. */
+/**
+ * A plan fetches at most this many pages. Values in further pages count as present in every vgroup.
+ */
 const MAX_FETCHES = 32;
 /** The memory for a vgroup's entry in a page, or for a value that was added. */
 const ENTRY_BYTES = 128;
 
 interface Page extends Pick<TagPage, 'from' | 'to'> {
   readonly vgroups: ReadonlyMap<number, TagPage['vgroups'][number]>;
-  /** The last split of each vgroup is known to be that of this description. */
+  /** A description of the database whose splits have been checked to match this page's. */
   fits?: DbMeta;
 }
 
-/** It only grows, so pages and added values may arrive in any order. Anything else replaces it. */
+/**
+ * The cached tag values of one database. Values are only ever added, so pages and notifications may
+ * arrive in any order. Any other change discards the whole object.
+ */
 interface DatabaseTags {
   readonly pages: Page[];
   /** By hash, the vgroups that have gained the value. */
@@ -23,7 +28,10 @@ interface DatabaseTags {
 
 const anywhere = (): boolean => true;
 
-/** A thread's copy of the tag values that vgroups may have (docs/internals/protocols/catalog.md). */
+/**
+ * A thread's copy of the vgroups' tag sets (docs/internals/protocols/catalog.md). It is fetched
+ * from the mnode in *pages*, each of which covers a range of hashes for all vgroups of a database.
+ */
 export class TagPages {
   readonly #directory: Pick<DirectoryService, 'tagPage'>;
   readonly #limitBytes: number;
@@ -40,7 +48,8 @@ export class TagPages {
     databases: readonly DbMeta[],
     basis: Parameters<typeof chooseVgroups>[2],
   ): QueryPlan | Promise<QueryPlan> {
-    // What was current when the statement began serves it to its end, even if it is evicted.
+    // The statement keeps using the entries that were current when it began, even if they are
+    // evicted.
     const held = databases.map(({ name }) => this.#tagsOf(name));
     const attempt = (fetches: number): QueryPlan | Promise<QueryPlan> => {
       let fetching: Promise<void> | undefined;
@@ -61,7 +70,7 @@ export class TagPages {
 
   add(db: string, vgId: number, hashes: readonly number[]): void {
     const tags = this.#databases.get(db);
-    // A page that is requested later has them.
+    // With no page cached or requested, the values need no note: a later page will include them.
     if (tags === undefined || (tags.pages.length === 0 && tags.fetching === undefined)) return;
     for (const hash of hashes) tags.added.set(hash, (tags.added.get(hash) ?? new Set()).add(vgId));
     this.#grow(tags, hashes.length * ENTRY_BYTES);
@@ -97,12 +106,16 @@ export class TagPages {
     tags.bytes += bytes;
     let total = 0;
     for (const one of this.#databases.values()) total += one.bytes;
-    // The pages that are still in use are fetched again.
+    // Over the limit, everything is dropped, and the pages that are still needed are fetched again.
     if (total > this.#limitBytes) this.#databases.clear();
   }
 }
 
-/** A plan from before a split reads moved tables in their old vgroup, whose new page lacks their values. */
+/**
+ * Whether a page and a plan's database agree on each vgroup's last split. A plan from before a
+ * split reads the moved tables in their old vgroup, but a newer page does not list their values
+ * there.
+ */
 function fits(page: Page, database: DbMeta): boolean {
   if (page.fits === database) return true;
   const isSame = database.vgroups.every(

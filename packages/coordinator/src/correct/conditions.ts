@@ -51,8 +51,9 @@ function hasSubquery(condition: Expression): boolean {
 }
 
 /**
- * Dialect 3 compares a string with a number as numbers, so that `site = 0` holds for every site whose
- * name is a word. Returns a condition that must also hold with those numbers as strings.
+ * Dialect 3 compares a string with a number as numbers, so that `site = 0` holds for every site
+ * whose name is a word. To keep a delete or update from matching all of those, this returns
+ * `site = 0 and site = '0'`: the condition, and a copy with those numbers as strings.
  */
 export function narrowedForStrings(condition: Expression, table: PlanTable): Expression {
   const asStrings = withoutNumbersForStrings(condition, table);
@@ -84,7 +85,10 @@ function withoutNumbersForStrings(condition: Expression, table: PlanTable): Expr
   return mapParts(condition, (part) => (isNumber(part) ? numberAsString(part) : part));
 }
 
-/** The string of a number's signs and digits. A bound number has those that its client sent. */
+/**
+ * Turns a number literal into a string literal with the same signs and digits. A bound parameter
+ * keeps the digits that its client sent.
+ */
 export function numberAsString(number: Expression): Expression {
   const { start, end } = number;
   return { kind: 'string', value: printExpression(asLiterals(number)), start, end };

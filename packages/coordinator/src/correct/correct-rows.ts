@@ -36,7 +36,8 @@ export async function correctRows(
     applyToMatches(correction, matchQuery(), {
       done: isUpdate ? 'rows were updated' : 'rows were deleted',
       async begin(total, vgIds) {
-        // A delete can be run again, but half an update cannot: it would change some rows twice.
+        // An interrupted delete can be run again, but an interrupted update cannot: it would change
+        // some rows twice. So an update continues if its client disconnects.
         if (isUpdate) query.outliveClient();
         await undo.begin(total, vgIds);
       },

@@ -14,7 +14,10 @@ import {
 import { takeRows, type PlanTable } from '@tdnode/query';
 import { MatchColumn } from './matches.ts';
 
-/** The vnode compares a step's values without yielding, and may decode a block for each of them. */
+/**
+ * The most values in a step. The vnode compares them without yielding, and may decode a block for
+ * each of them.
+ */
 const STEP_VALUES = 8192;
 
 /** The values in a batch of matched rows: the timestamp, and then these. */
@@ -47,7 +50,10 @@ export function rowKeys(matches: Batch, precision: Precision): Pick<Step, 'uids'
   return { uids: (matches.columns[MatchColumn.uid] as F64Vector).data, times };
 }
 
-/** Yields the steps of some matched rows. The rows of one step, if cut again, make one per vgroup. */
+/**
+ * Divides matched rows into steps, each with a limited number of rows of one vgroup. Dividing the
+ * rows of one step again gives at most one step per vgroup.
+ */
 export function* cutIntoSteps(
   matches: Batch,
   { read }: RowLayout,

@@ -26,7 +26,7 @@ import { UndoEntry } from './undo-entry.ts';
 /** A statement that finds what it changes by a condition. */
 export type ChangeByCondition = Delete | Update | DropTables;
 
-/** What one run of such a statement has. */
+/** The context of one run of such a statement. */
 export interface CorrectionRun {
   /** See `RequestContext`. */
   readonly isUnlisted: boolean;

@@ -79,7 +79,8 @@ async function undoableAccess(
   if (undo.id === 0) return access;
   const [database] = planEnvironment.databases;
   const own = database === undefined ? [] : rollupsOfSchema(database, table.schemaUid ?? table.uid);
-  // An undo cannot write expired rows, so it needs the states of their windows.
+  // An undo cannot write expired rows back, so the rollup states of their windows must be saved as
+  // well.
   const rollups = own.map(({ uid, sourceKeepDays, sourceFrom = -Infinity }) => {
     const expiredBefore = cutoffOf(sourceKeepDays, planEnvironment);
     return { uid, before: Math.max(expiredBefore, sourceFrom) };
@@ -138,7 +139,10 @@ async function deleteFromTables(
   return deleted;
 }
 
-/** A range also takes the rows that `keep` hides, so that a longer `keep` cannot bring them back. */
+/**
+ * Makes the count include the rows that `keep` hides. A range delete removes those too, so that a
+ * longer `keep` cannot bring them back.
+ */
 function withExpired(deletion: Correction): Correction {
   return { ...deletion, environment: { ...deletion.environment, readsExpired: true } };
 }

@@ -92,7 +92,7 @@ async function dropBatch(
   return dropped;
 }
 
-/** With one name, the mnode of any release understands it. */
+/** Drops one table by plain SQL, which the mnode of any release understands. */
 async function dropByName(drop: Correction, tables: DropStep): Promise<number> {
   await drop.environment.mnode.execute(printDrop(drop, tables), { ...drop.session, dialect: 3 });
   return tables.length;

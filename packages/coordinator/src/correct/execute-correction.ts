@@ -1,4 +1,7 @@
-/** Runs or explains a `delete`, an `update` or `drop tables`, and tells the client of its slips and how to undo it. */
+/**
+ * Runs or explains a `delete`, an `update` or `drop tables`. Warns the client of likely mistakes in
+ * the statement (slips.ts), and says how to undo it.
+ */
 import { TaosError, withWarnings } from '@tdnode/common';
 import { build } from '@tdnode/sql';
 import { requireRights } from '../access/rights.ts';
@@ -37,7 +40,7 @@ export async function executeCorrection(
     throw undo.id === 0 ? error : withAdvice(error, adviceFor(undo.id, correction));
   }
   await undo.end();
-  // A shared change is noted as a whole.
+  // A statement that is part of a `SharedChange` is not noted by itself.
   if (undo.id === 0 && !run.isUnlisted && run.sharedChange === undefined)
     await noteUnlisted(run.select, { user: session.user, sql: run.text });
   const slips = slipsOf(statement, correction);

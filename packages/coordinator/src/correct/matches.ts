@@ -59,7 +59,8 @@ export async function applyToMatches(
   query: MatchQuery,
   { done, begin, apply }: MatchChange,
 ): Promise<number> {
-  // The count reveals values, so the write right is not enough.
+  // The number of matches reveals something about the values, so the user also needs the right to
+  // read.
   await requireRights(query.select, correction.session, correction.environment.mnode);
   const { store, total, vgIds } = await readWithStableNames(correction, (requireStable) =>
     storeMatches(correction, query, requireStable),
@@ -150,7 +151,7 @@ export function matchedTable({ table }: Correction, { columns }: Batch, row: num
   };
 }
 
-/** Copies the batches, and joins short ones, since each takes a lookup and a write. */
+/** Copies the batches, and joins short ones, since each batch costs a table lookup and a write. */
 async function* joined(
   batches: AsyncIterable<Batch> | Iterable<Batch>,
   columns: readonly { readonly type: SqlType }[],

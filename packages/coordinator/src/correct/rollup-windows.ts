@@ -38,7 +38,8 @@ export async function requireWholeWindows(
   const bounds = [from, end].filter((bound) => bound > 0 && bound <= now);
   const print = (time: number): string =>
     formatTimestamp(ticksOfStored(time), precision, deletion.session.zone);
-  // A recursive rollup follows its base, and has the wider windows.
+  // The widest windows are checked first: a recursive rollup is listed after its base, and has
+  // wider ones.
   for (const rollup of history.rollups.toReversed()) {
     const windows = windowCutter(windowOfRollup(rollup, precision));
     for (const bound of bounds) {

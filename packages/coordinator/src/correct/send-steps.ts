@@ -36,7 +36,10 @@ const OUTDATED: ReadonlySet<number> = new Set([
   ErrorCode.TDB_INVALID_TABLE_ID,
 ]);
 
-/** Has one step under way, the one with `number`. */
+/**
+ * Identifies a step, so that a vnode applies it only once. A sender has one step under way at a
+ * time, the one with `number`.
+ */
 interface StepId {
   readonly sender: number;
   number: number;
@@ -146,7 +149,10 @@ class StepSender {
     return Array.from(rowByUid.values(), (row) => matchedTable(this.#correction, matches, row));
   }
 
-  /** A read by names misses a renamed table, whose rows must not pass for ones that no longer match. */
+  /**
+   * Throws if one of the tables was renamed or dropped. The second read selects tables by name, so
+   * the rows of a renamed table would otherwise look as if they no longer matched.
+   */
   async #requireNames(tables: readonly TableRef[]): Promise<void> {
     const { db } = this.#correction.table;
     const names = tables.map(({ name }) => name);

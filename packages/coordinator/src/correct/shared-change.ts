@@ -1,12 +1,15 @@
-/** A listed change, and the rows or tables that it has so far. */
+/**
+ * A change that `show dropped` lists, and the number of rows or tables that it has affected so far.
+ */
 export interface ChangePart {
   readonly id: number;
   readonly rows: number;
 }
 
 /**
- * Makes several deletes or `drop tables`, which run one after the other, one change for `undo`.
- * A change has one database and one verb, so each further one gets a change of its own.
+ * Combines several deletes or `drop tables`, which run one after the other, into one change for
+ * `undo`. A change has one database and one verb, so each pair of database and verb gets a change
+ * of its own.
  */
 export class SharedChange {
   /** The client's statement, which `show dropped` lists. */

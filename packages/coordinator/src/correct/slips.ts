@@ -1,4 +1,7 @@
-/** Finds the times in a `delete` or `update` that are valid, but probably not what was meant. Pure. */
+/**
+ * Finds *slips*: times in a `delete` or `update` that are valid, but probably not what was meant.
+ * For example, the 30 in `ts < now - 30` counts ticks, such as milliseconds, and not days. Pure.
+ */
 import {
   MS_PER_DAY,
   SqlType,
@@ -20,9 +23,11 @@ import type { ChangeByCondition } from './correction.ts';
 
 const MS_PER_MINUTE = 60_000;
 const SECONDS_PER_DAY = 86_400;
-/** Times before this were written in a coarser unit, or as digits such as 20240303. */
+/**
+ * A bound before this time was probably written in a coarser unit, or as digits such as 20240303.
+ */
 const YEAR_1971_MS = 365 * MS_PER_DAY;
-/** A later time that falls between these in a finer unit was written in that one. */
+/** A bound that lies in this range when read in a finer unit was probably written in that unit. */
 const LIKELY_MS = { from: Date.UTC(1990, 0), to: Date.UTC(2100, 0) };
 /** The last time that can be printed as a date. */
 const YEAR_9999_MS = Date.UTC(9999, 0);
@@ -37,7 +42,7 @@ const UNITS = {
 const TIME_COLUMNS = /^(?:_c0|_rowts|current_timestamp|localtimestamp)$/;
 const TIME_FUNCTIONS = /^(?:now|today|current_timestamp|localtimestamp|timetruncate|date_trunc)$/;
 const CLOCK_COLUMNS = /^(?:current_date|current_timestamp|localtimestamp)$/;
-/** They return a value of their argument. */
+/** The aggregates that return one of their argument's values. */
 const SELECTORS = /^(?:min|max|first|last|last_row)$/;
 const COMPARISONS = /^(?:[<>]=?|=|<>)$/;
 
@@ -96,7 +101,10 @@ function slipsAt(expression: Expression, context: SlipContext): string[] {
   }
 }
 
-/** A program that counts ticks on purpose adds whole minutes, or more than a day. */
+/**
+ * Warns of a number without a unit that is added to a time, unless it looks intended. A program
+ * that counts ticks on purpose adds whole minutes, or at least a day.
+ */
 function offsetSlip(
   whole: Expression,
   offset: Expression,
@@ -149,7 +157,8 @@ function isTime(expression: Expression, context: SlipContext): boolean {
       return /^\d{4}-\d\d?-\d/.test(expression.value);
     case 'binary': {
       const { op, left, right } = expression;
-      // A number counts days beside a date, but ticks once a duration has made that a time.
+      // A number that is added to a date counts days. A date plus a duration is a timestamp,
+      // though, so a number that is added to that counts ticks.
       if (right.kind === 'duration' && isDate(left)) return op === '+' || op === '-';
       // The difference of two times is no time.
       return (op === '+' || op === '-') && isTime(left, context) && !isTime(right, context);

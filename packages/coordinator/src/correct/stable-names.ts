@@ -7,7 +7,10 @@ import { retryAfterSplit } from '@tdnode/client';
 import { tableGone } from '../tables/send-changes.ts';
 import type { Correction } from './correction.ts';
 
-/** News of a change just before the statement can arrive during its first attempt. */
+/**
+ * The notification of a rename or drop just before the statement can arrive during the first
+ * attempt, and fail it needlessly.
+ */
 const MAX_ATTEMPTS = 3;
 
 /** Throws if one of the tables was renamed or dropped since the attempt began. */
@@ -27,7 +30,8 @@ async function untilStable<T>(
 ): Promise<T> {
   const changed = new Set<string>();
   const stopListening = environment.mnode.onChange(({ db, table: name }) => {
-    // The news under the statement's own table name is of its schema. Its uid is checked anyway.
+    // A notification with the name of the statement's own table is about its schema, and is
+    // ignored. That table's uid is checked anyway.
     if (db === table.db && name !== undefined && name !== table.name) changed.add(name);
   });
   let refusal: Error | undefined;

@@ -129,7 +129,7 @@ export class UndoEntry {
       else this.refusal = response.reason;
     } catch (error) {
       if (!(error instanceof TaosError)) throw error;
-      // Changing rows needs no mnode, so the statement goes on.
+      // A statement does not need the mnode to change rows, so it runs without an undo entry.
       this.refusal = `the mnode did not list it: ${errorMessageOf(error)}`;
     }
   }

@@ -91,7 +91,10 @@ function withAssignmentCast({ type }: Column, operand: Expression): Expression {
   };
 }
 
-/** Refuses the slips that are valid expressions, and keeps a number for a string as it was written. */
+/**
+ * Refuses likely mistakes that are valid expressions, such as `set a = 1 and b = 2`, or a date
+ * without quotes. A number that is assigned to a string keeps its digits as written.
+ */
 function checkedValue({ name, type }: Column, value: Expression): Expression {
   const text = printExpression(asLiterals(value));
   if (conjunctsOf(value).slice(1).some(looksLikeAssignment))
@@ -115,8 +118,9 @@ function looksLikeAssignment(part: Expression): boolean {
 }
 
 /**
- * A select list would accept `max(v)`, `diff(v)` or `*`, which change its rows or columns. A condition
- * does not, so each such value is also planned as one.
+ * Refuses new values such as `max(v)`, `diff(v)` or `*`. The select list that computes the values
+ * would accept them, and return other rows or columns. A condition does not accept them, so each
+ * value with a call or `*` is also planned as a condition.
  */
 async function requireValuesOfOneRow(values: NewValues, correction: Correction): Promise<void> {
   const { session, environment, account } = correction;
@@ -210,7 +214,7 @@ function setTags(
   });
 }
 
-/** A string is a view of its batch. */
+/** Copies a string, which is otherwise a view of its batch. */
 function copyOf(value: TagValue): TagValue {
   return value instanceof Uint8Array ? Uint8Array.from(value) : value;
 }

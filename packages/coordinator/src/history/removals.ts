@@ -23,7 +23,10 @@ interface Answer {
   readonly times: readonly number[];
 }
 
-/** Only hidden rows are removed, so an answer ages slowly unless a `keep` changes, and its key with it. */
+/**
+ * How long an answer is reused. Expiry advances slowly unless a `keep` changes, and the keeps are
+ * part of the cache key.
+ */
 const ANSWER_LIFE_MS = 2000;
 const ANSWERS_MAX = 10_000;
 

@@ -22,7 +22,10 @@ import type { PlacedVnodes } from '../catalog/placed-vnodes.ts';
 import { QueryFragments } from '../select/query-fragments.ts';
 import { storedTime } from '../select/scalar-query.ts';
 
-/** More tables than this are chosen by the range of their uids, since a vnode tests each one of a list. */
+/**
+ * With more tables than this, the filter is the range of their uids, since a vnode would test each
+ * entry of a list.
+ */
 const LISTED_TABLES_MAX = 32;
 
 /** Where the fragments run, and who pays for them. */

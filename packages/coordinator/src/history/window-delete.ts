@@ -36,7 +36,10 @@ export function windowDelete(
   return `delete from ${table} where ${conditions.join(' and ')}`;
 }
 
-/** Each round can move a bound into a window of another rollup, whose bounds may never meet its own. */
+/**
+ * Limits the rounds of widening. Each can move a bound into a window of another rollup, and the
+ * bounds of two rollups may never coincide.
+ */
 const ROUNDS_MAX = 8;
 
 function wholeWindows(

@@ -119,7 +119,8 @@ export class MergeService {
     try {
       for await (const batch of runPlan(plan, { open, ...host })) {
         while (this.#credit <= 0) await new Promise<void>((resolve) => (this.#onCredit = resolve));
-        // An operator that only makes rows, such as a fill, never looks at the signal.
+        // An operator that only generates rows, such as a fill, never checks for cancellation
+        // itself.
         account.throwIfAborted();
         const bytes = encodeBatch(batch);
         this.#credit -= creditOf(bytes);

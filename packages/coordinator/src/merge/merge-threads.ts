@@ -218,7 +218,10 @@ export class MergeThreads {
   }
 }
 
-/** A plan that waits keeps its inputs only on spare memory. Otherwise its fragments run again. */
+/**
+ * Waits for `turn`. Meanwhile, a plan keeps its buffered inputs only if there is spare memory.
+ * Otherwise they are discarded, and its fragments run again later.
+ */
 async function awaitTurn(
   turn: Promise<void> | undefined,
   job: Job,

@@ -76,7 +76,10 @@ export interface PlanRequest {
   readonly vgroups: ReadonlyMap<string, readonly number[]>;
   /** The results of the plans that are `isRequired`, in the order in which the planner asks for them. */
   readonly required?: (ResultRows | undefined)[];
-  /** If the planner needs one more of those, that plan is the answer. Otherwise it does without. */
+  /**
+   * Whether to answer with the next plan that `isRequired`, if the planner needs one beyond
+   * `required`. If not set, the planner goes on without that plan's result.
+   */
   readonly asksForMore?: boolean;
 }
 

@@ -56,7 +56,7 @@ export const MAX_BATCHES_IN_FLIGHT = 8;
 /** Credit is returned half at a time, which needs few messages and never stalls the sender. */
 export const CREDIT_STEP = MAX_BATCHES_IN_FLIGHT / 2;
 
-/** The credit of each input of a plan with this many. */
+/** The credit of each input stream of a plan that has `inputs` of them. */
 export function inputCredit(inputs: number): number {
   return inputs > 16 ? 2 : MAX_BATCHES_IN_FLIGHT;
 }

@@ -70,7 +70,7 @@ export interface LookedUpSelect {
   readonly views: readonly PlacedView[];
   /** `found` is undefined for a database that the mnode does not have. */
   readonly byDatabase: readonly (NameGroup & { readonly found: UserTables | undefined })[];
-  /** Whether a grant on a table or view has a part in it. */
+  /** Whether a grant on a table or view was needed for any of its names. */
   readonly isLimited: boolean;
 }
 
@@ -109,7 +109,10 @@ export async function lookUpSelect(
   }
 }
 
-/** Only the mnode knows whether a grant opens a stored view. */
+/**
+ * Whether the described view hides the stored one of its name. For a user with grants on tables it
+ * does not, because only the mnode's lookup knows whether a grant opens that view.
+ */
 async function hidesStored(
   { isNew = false }: PlacedView,
   { user }: Session,
@@ -143,10 +146,11 @@ async function lookUpGroup(
 }
 
 /**
- * The logins whose rights count within a view, or undefined for the session's. Within a granted
- * view, another one also needs those of its own owner. Otherwise a user who may replace the inner
- * one could read all that the outer one's owner may. One with `sql security invoker` needs those of
- * the session's user instead, so that no view around it can lift its limit.
+ * Returns the logins whose rights are needed within a view, or undefined for those of the session.
+ * - Within a granted view, a nested view also needs the rights of its own owner. Otherwise a user
+ *   who may replace the inner view could read all that the outer view's owner may.
+ * - A nested view with `sql security invoker` needs those of the session's user instead of its
+ *   owner's, so that no view around it can widen what it shows.
  */
 function readersWithin(
   view: ViewDefinition,

@@ -44,7 +44,10 @@ export function questionKeyOf(question: TagQuestion, environment: PlanEnvironmen
   return `${tags} ${readKeyOf(question, environment)}`.slice(0, MAX_KEY_LENGTH);
 }
 
-/** Equal for the refreshes of a chart, whose time range moves, and for its other devices. */
+/**
+ * A key that ignores the filter's values and the exact time range. So it is equal for the refreshes
+ * of a chart, and for the same chart of another device.
+ */
 function readKeyOf(
   { table, targets }: Pick<TagQuestion, 'table' | 'targets'>,
   { precision, now }: PlanEnvironment,

@@ -154,7 +154,8 @@ export class Queries {
     const { pool } = this.#options;
     const account = new Account(pool, newQueryOwner(user), signal);
     try {
-      // Only a query is refused for the size of its text, by `begin`.
+      // The wait is capped at the user's limit, so that this never refuses a statement for its
+      // size. Only `begin` does that, for queries.
       await account.claim().wait(Math.min(length * SYNTAX_BYTES, pool?.userCapBytes ?? Infinity));
       return account;
     } catch (error) {
@@ -172,7 +173,8 @@ export class Queries {
     const setting = isOwn ? 'query_timeout' : 'queryTimeout';
     const timeout = isTimed && seconds > 0 ? { seconds, setting } : undefined;
     const { user, parsing } = context;
-    // A statement that may run for ever must not hold a place ahead of its user's queries.
+    // A statement without a timeout gets no place in its user's order of queries, since it could
+    // stay ahead of all later ones forever.
     const owner = isTimed ? (parsing?.owner ?? newQueryOwner(user)) : newOwner(user);
     parsing?.close();
     const query = this.#work.begin(clientOf(context), text, { signal, timeout }, owner);

@@ -13,7 +13,10 @@ export interface OpenSelect {
   readonly startedMs: number;
 }
 
-/** Adds the vgroups of all fragments to `asked`. No other one has given rows, or needs to be up. */
+/**
+ * Wraps `vnodes` to record the vgroup of each fragment in `asked`. The result has no rows of other
+ * vgroups, so a recheck need not ask those.
+ */
 export function notingVgroups(vnodes: PlacedVnodes, asked: Set<number>): PlacedVnodes {
   return {
     write: (...args) => vnodes.write(...args),

@@ -117,7 +117,8 @@ function plannedTable(
   precision: Precision,
 ): RightsChecked<PlanTable> {
   const schemaUid = table.schemaUid ?? table.uid;
-  // Its vnodes would convert those tags, and then compare them with the grant's times as they are.
+  // Vnodes convert TIMESTAMP tags to the statement's precision, but would compare them with the
+  // unconverted times in the grant's condition.
   const hasTimeTags = (): boolean =>
     table.schema.tags.some(({ type }) => type === SqlType.TIMESTAMP);
   if (table.permitted !== undefined && options.precision !== precision && hasTimeTags())
@@ -162,7 +163,8 @@ function finestPrecision(databases: readonly DbMeta[], rules: PrecisionRules): P
       'tables of different precision',
       `${other.name} has precision ${other.options.precision}, ${finest.name} has ${precision}: ${remedy}`,
     );
-  // The times that the select returns must be those by which the rows are stored.
+  // `update` and `delete` address rows by the times that the select returns, so those must not be
+  // converted.
   if (rules.change !== undefined) throw refusal('update and delete read only one precision');
   if (rules.featureLevel() < Level.mixedPrecisions)
     throw refusal(

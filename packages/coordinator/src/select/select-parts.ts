@@ -1,6 +1,7 @@
 /**
- * Runs a plan that can have parts. It starts in the form that suited similar selects, and may change
- * to the other one as long as it has returned no row.
+ * Runs a plan that can have parts. It has two forms: in parts, or *whole*, with all operators at
+ * the coordinator, which is faster for small sources. It starts in the form that suited similar
+ * selects, and may change to the other one as long as it has returned no row.
  */
 import { ErrorCode, TaosError, assert, isTooLarge, type Batch } from '@tdnode/common';
 import {
@@ -23,7 +24,7 @@ export type BatchWatcher = (target: PlanTarget, bytes: Uint8Array) => boolean;
 /** Starts a plan as it is given. */
 export type StartPlan = (plan: QueryPlan, watch?: BatchWatcher) => Promise<Batches>;
 
-/** Ends a whole plan that starts over in parts. It reaches no client. */
+/** Thrown to end a whole plan that starts over in parts. It reaches no client. */
 const NOT_SMALL = new TaosError(ErrorCode.TSC_QUERY_CANCELLED);
 
 /** One execution of such a plan. */
@@ -76,7 +77,10 @@ export class SelectInParts {
     return this.#sources.has(fragment);
   }
 
-  /** Starts over with the whole plan if tags have changed, or if the parts, which all run at once, lack room. */
+  /**
+   * Runs the plan in parts. It starts over with the whole plan if the tags' spans have changed, or
+   * if the parts, which all run at once, lack memory.
+   */
   async #startInParts(): Promise<Batches> {
     const parts = await settleParts(this.#whole, this.#context);
     if (parts === undefined) return this.#start(this.#whole);
@@ -99,7 +103,7 @@ export class SelectInParts {
 interface Fallback {
   /** Asked about a failure before the first batch. */
   readonly isRetried: (error: unknown) => boolean;
-  /** Asked once the first batch is there, or the end. */
+  /** Asked once the first batch or the end has arrived. False starts the other form instead. */
   readonly mayGoOn: () => boolean | Promise<boolean>;
   readonly startOther: () => Promise<Batches>;
 }

@@ -10,8 +10,9 @@ interface PlannedSelect {
 }
 
 /**
- * The plan without the vgroups that its conditions on tags rule out. A choice that `isShown` to a
- * user with limited rights must not reveal the values of other tables.
+ * Returns the plan without the vgroups that its conditions on tags rule out. If the choice
+ * `isShown` to a user with limited rights, only the grants' conditions are used, since it could
+ * otherwise reveal the tag values of hidden tables.
  */
 export function withChosenVgroups(
   plan: QueryPlan,

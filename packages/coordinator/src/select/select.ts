@@ -187,7 +187,10 @@ function startQuery(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
   return startWithChecks(plan, hasChecks ? seriesChecks : [], run);
 }
 
-/** A warning precedes the rows in most protocols, so the result waits for the checks. */
+/**
+ * Runs the series checks beside the query. The result waits for them, because most protocols send a
+ * warning before the rows.
+ */
 async function startWithChecks(
   plan: QueryPlan,
   checks: readonly SeriesCheck[],
@@ -212,7 +215,7 @@ async function runChecks(checks: readonly SeriesCheck[], run: SelectRun): Promis
 }
 
 function startInVgroups(whole: QueryPlan, run: SelectRun): Promise<SelectResult> {
-  // A warning about missing history depends on the vgroups that are read.
+  // A warning about missing history depends on the vgroups that are read, and so shows the choice.
   const plan = withChosenVgroups(whole, run, { isShown: hasRollups(run.planEnvironment) });
   return plan instanceof Promise
     ? plan.then((one) => startChosen(one, run))
@@ -227,7 +230,8 @@ async function startWithRollups(raw: QueryPlan, run: SelectRun): Promise<SelectR
   const { statement, planEnvironment, environment, account } = run;
   const { plan, reads } = planRollups(raw, statement, planEnvironment, environment.usableRollups);
   const { change, readsExpired } = environment;
-  // A continuous query knows what its source has lost, and a change reports on its own table.
+  // A continuous query needs no warning, since it tracks what its source has lost. `update` and
+  // `delete` report on their own table themselves.
   const checked = reads.filter(
     ({ table }) => readsExpired !== true && table.uid !== change?.tableUid,
   );
@@ -344,7 +348,10 @@ export async function executeExplain(
 
 /** Planning yields to the event loop before it starts on a select list with this many items. */
 const WIDE_ITEMS = 500;
-/** A merge thread plans anew after each subquery that is run for it. Further ones become joins. */
+/**
+ * A merge thread starts planning again after each subquery whose result it needs. After this many
+ * rounds, further subqueries become joins.
+ */
 const MAX_PLANNING_ROUNDS = 16;
 
 /** Undefined on a cache miss, and if the where clause is too costly to bind on this thread. */

@@ -1,4 +1,7 @@
-/** Distributes the plan of a select, and asks the vnodes what that needs to know about tags. */
+/**
+ * Distributes the plan of a select, and asks the vnodes for the spans of tags that this depends on.
+ * `query/src/distribute/derive.ts` explains the terms.
+ */
 import { Level } from '@tdnode/contracts';
 import {
   distribute,
@@ -15,7 +18,7 @@ import {
 import type { RunForPlanner } from '../merge/planning.ts';
 import { questionKeyOf, type PartHints } from './part-hints.ts';
 
-/** How long an answer spares later selects from asking. */
+/** How long later selects reuse the answer to a question for choosing their plan. */
 const HINT_MS = 60_000;
 
 /** What the distribution of one select needs. */
@@ -39,7 +42,10 @@ export function mayHaveParts({ root }: QueryPlan, { featureLevel = 0 }: PlanEnvi
   return featureLevel >= Level.planParts && hasWorkToMove(root);
 }
 
-/** The plan as it would be if all tags told tables apart. Undefined if it would have no parts even then. */
+/**
+ * The plan as it would be if every span were `table`. Undefined if it would have no parts even
+ * then.
+ */
 export function draftParts(plan: QueryPlan): DistributedPlan | undefined {
   return distribute(plan, () => 'table');
 }

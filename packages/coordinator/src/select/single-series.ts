@@ -13,7 +13,10 @@ import { resultOf } from './settle-parts.ts';
 
 /** How long an answer is reused, and so how late the warning about a new table can be. */
 const PERIOD_MS = 5000;
-/** This many similar selects of a period always ask, so a person who tries queries gets exact warnings. */
+/**
+ * The first this many similar selects of a period always ask the vnodes, so that a person who tries
+ * out queries gets exact warnings.
+ */
 const EXACT_SELECTS = 16;
 /** Asking for one select costs about as much as listing the tags of this many tables. */
 const TABLES_PER_SELECT = 64;
@@ -26,18 +29,23 @@ interface Period {
   /** Monotonic, and before any of its answers was asked for. */
   readonly startMs: number;
   selects: number;
-  /** The select that next asks about all tables. */
+  /** The count of selects at which the tags of all tables are next compared. */
   nextAttempt: number;
-  /** The tags tell all tables apart, so every such select has one table per group. */
+  /**
+   * No two tables have the same values of the tags, so every such select has one table per group.
+   */
   areAllApart: boolean;
-  /** By `filterKeyOf`, the filters under which they do. */
+  /** By `filterKeyOf`, the filters whose tables all differ in the tags. */
   readonly filters: BoundedCache<string, true>;
 }
 
 /**
- * Finds out from tags alone whether each group of a series check has one table at most, so that its
- * select needs no warning. Asking the vnodes adds a sixth to a short select, so frequent selects share
- * answers for a while. Only a yes is reused: a warning is always based on the present rows.
+ * Finds out from tags alone whether each group of a select has at most one table. If it has more, a
+ * function of consecutive rows mixes their series, and the select gets a warning.
+ *
+ * Asking the vnodes adds a sixth to a short select, so frequent selects share answers for
+ * `PERIOD_MS`. Only the answer "one table" is reused: a warning is always based on the present
+ * rows.
  */
 export class SingleSeries {
   readonly #clock: Clock;
@@ -47,7 +55,10 @@ export class SingleSeries {
     this.#clock = clock;
   }
 
-  /** `plan` is that of the check, with its vgroups chosen. False if only its rows can tell. */
+  /**
+   * Whether the tags prove that each group has at most one table. If not, the check must read rows.
+   * `plan` is that of the check, with its vgroups chosen.
+   */
   isProven(plan: QueryPlan, run: RunForPlanner): boolean | Promise<boolean> {
     const question = groupTagsOf(plan);
     if (question === undefined) return false;

@@ -22,7 +22,10 @@ import type { TableScope } from './table-scope.ts';
 export interface TableRanges extends TableEdit {
   /** Stored times, with both ends included. */
   readonly ranges: readonly TimeRange[];
-  /** A continuous query takes back its results, so those that read them must follow. */
+  /**
+   * Set if a continuous query deletes results that were wrong. The continuous queries that read
+   * those results must then correct their own.
+   */
   readonly isRetraction?: boolean;
   /** The table is known to be dropped. */
   readonly isDropped?: boolean;
@@ -38,7 +41,8 @@ export async function deleteRanges<Edit extends TableRanges>(
 ): Promise<void> {
   const edits = all.filter(({ ranges }) => ranges.length > 0);
   if (edits.length === 0) return;
-  // A vnode saves only the first range of a record, and cannot refuse one that is logged.
+  // For an undo, a vnode saves the rows of only the first range of a WAL record. It cannot refuse a
+  // record that is already logged, so the check is here.
   if (scope.keepDeleted !== undefined)
     assert(haveOneRange(edits), 'a delete that can be undone must have one range');
   const hasRetractions = scope.environment.featureLevel() >= Level.retractions;

@@ -81,7 +81,8 @@ export async function sendToSupertable(
       } catch (error) {
         const now = await environment.mnode.database(db);
         const left = [...(now?.vgroups ?? []), ...(now?.hidden ?? [])];
-        // Otherwise its last dropped table has been purged meanwhile, and the vgroup with it.
+        // If the vgroup is gone, its last dropped table was purged meanwhile, so the error is
+        // ignored.
         if (left.some((vgroup) => vgroup.vgId === vgId)) throw error;
       }
     };
@@ -154,8 +155,9 @@ function* inRecords<Edit extends TableEdit>(
 }
 
 /**
- * Waits for all, and then throws an error. A split's refusal comes last: it causes a retry, which
- * must not repeat a write whose outcome is unknown.
+ * Waits for all writes, and then throws one of their errors. A refusal because of a split is thrown
+ * only if there is no other error: it causes a retry, which must not repeat a write whose outcome
+ * is unknown.
  */
 async function allSettled(work: readonly Promise<unknown>[]): Promise<void> {
   let refusal: TaosError | undefined;

@@ -62,7 +62,10 @@ function* inCalls(groups: readonly SeriesGroup[]): Generator<SeriesGroup[]> {
   if (call.length > 0) yield call;
 }
 
-/** During an upgrade, a series has the table of its name, and concurrent writes may pass the limit. */
+/**
+ * The fallback during an upgrade: a series' table is found by its name, and not by its tags.
+ * Concurrent writes may then exceed `maxTables`.
+ */
 async function ensureByName(mnode: MnodeService, request: SeriesRequest): Promise<SeriesTable[]> {
   const { db, groups, session } = request;
   const refused = await overLimit(mnode, request);

@@ -38,8 +38,8 @@ export interface TableCaller {
   /** Pays for reads, and cancels changes that are not yet sent. Default: no limit. */
   readonly account?: Account;
   /**
-   * Has deletes and drops audited. A statement leaves it out, since its text is audited, and so
-   * does the server's own work.
+   * If set, deletes and drops are written to the audit log. A SQL statement leaves it out, since
+   * its text is audited already. The server's own work leaves it out too.
    */
   readonly clientAddress?: string;
 }
@@ -114,7 +114,10 @@ export class TableAccess {
     return new TableAccess({ ...this.#scope, copiedFrom, audit }, this.#rights);
   }
 
-  /** The same access for one statement's delete, whose rows go to the undo logs if that is given. */
+  /**
+   * The same access for one statement's delete. With `keepDeleted`, the vnodes save the deleted
+   * rows in their undo logs.
+   */
   keeping(keepDeleted: KeepDeleted | undefined): TableAccess {
     return new TableAccess({ ...this.#scope, keepDeleted }, this.#rights);
   }
@@ -132,7 +135,7 @@ export class TableAccess {
     return this.#scope.environment.featureLevel();
   }
 
-  /** The calls that keep the positions of pipes into the database. */
+  /** The mnode calls that store the positions of the pipes that write into the database. */
   get inflows(): Pick<
     MnodeService['feed'],
     'admitRequest' | 'endChange' | 'inflow' | 'openInflow' | 'saveInflow'
@@ -140,7 +143,7 @@ export class TableAccess {
     return this.#scope.environment.mnode.feed;
   }
 
-  /** The calls that keep which of its tables are copies. */
+  /** The mnode calls that record which of the database's tables are copies. */
   get copies(): Service<typeof copyCalls> {
     return this.#scope.environment.mnode.feed;
   }

@@ -56,7 +56,7 @@ export function* tableRuns(
   }
 }
 
-/** It checks no rights, and reads from the vgroups' leaders. */
+/** Reads the tables of one database from the vgroups' leaders. It checks no rights. */
 export class TableReader {
   readonly name: string;
   readonly #environment: SelectEnvironment;
@@ -151,8 +151,8 @@ export class TableReader {
   }
 
   /**
-   * The last stored time in a supertable or normal table; -Infinity if it has no rows.
-   * Its dropped tables may come back, and are taken to reach the present.
+   * The last stored time in a supertable or normal table; -Infinity if it has no rows. If it has
+   * dropped tables, the result is at least the present, since an undrop may bring their rows back.
    */
   async newestTime(name: string): Promise<number> {
     const { mnode, clock } = this.#environment;

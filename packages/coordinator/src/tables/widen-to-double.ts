@@ -64,7 +64,10 @@ export async function requireValuesFit(
   );
 }
 
-/** Run after the change, it tells of a value that was written between the check and the change. */
+/**
+ * Runs after the change of type. Returns a warning if a large value was written between the check
+ * and the change.
+ */
 export async function roundingWarning(
   wide: WideColumn,
   environment: SelectEnvironment,
@@ -75,7 +78,10 @@ export async function roundingWarning(
   return `${wide.column} got the value ${large} while its type was changed, which may have rounded it`;
 }
 
-/** It includes expired rows, which a longer `keep` would bring back. */
+/**
+ * Returns a value of the column that DOUBLE could round, if there is one. Expired rows count too,
+ * since a longer `keep` would bring them back.
+ */
 async function largeValueOf(
   { db, table, column }: WideColumn,
   environment: SelectEnvironment,

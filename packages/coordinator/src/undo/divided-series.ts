@@ -22,7 +22,10 @@ export class RestoredSeries {
     restored.names.set(seriesKey(tags), table.name);
   }
 
-  /** Returns a warning if a table that was created since the change has the tags of one of these. */
+  /**
+   * Returns a warning if a table that was created since the change has the same tags as a restored
+   * one. The rows of that series are then divided between two tables.
+   */
   async findDivided(run: UndoRun): Promise<string[]> {
     const pairs: string[] = [];
     for (const restored of this.#bySupertable.values())
@@ -53,13 +56,13 @@ async function* dividedPairs(run: UndoRun, { first, names }: Restored): AsyncGen
     const twins = twinsIn(batch, names);
     for (const some of inGroups([...twins.keys()]))
       for (const meta of await environment.mnode.tables(database.name, some))
-        // Changes take their ids from the uids.
+        // Change ids and uids come from one counter, so a greater uid means a newer table.
         if (meta !== undefined && meta.uid > change.id)
           yield `${twins.get(meta.name)} and ${meta.name}`;
   }
 }
 
-/** By the name of each other table with the same tags, that of the restored one. */
+/** Maps the name of each table that has the tags of a restored table to that table's name. */
 function twinsIn(
   { rows, columns }: Batch,
   restored: ReadonlyMap<string, string>,

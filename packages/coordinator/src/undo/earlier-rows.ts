@@ -37,7 +37,8 @@ export async function* earlierRows(run: UndoRun): AsyncGenerator<EarlierRows, nu
   const { change, database } = run;
   const { effect, vgIds } = change;
   const lost = new Set(effect.kind === 'rows' && effect.isInEachVgroup ? vgIds : []);
-  // A split during the change may have sent some of its steps to a vgroup that it does not list.
+  // Ask every vgroup, not only the listed ones: after a split during the change, some of its steps
+  // may have gone to a new vgroup.
   for (const { vgId } of [...database.vgroups, ...(database.hidden ?? [])]) {
     const outcome = yield* rowsOfVgroup(run, vgId);
     if (outcome === 'whole') lost.delete(vgId);
@@ -71,7 +72,7 @@ async function withCurrentTables(
   vgId: VgId,
 ): Promise<EarlierRows | undefined> {
   const { database, environment, counts, progress } = run;
-  // The database no longer lists a rollup that is dropped.
+  // The table's name is tested too, because `areStates` does not know a rollup that was dropped.
   const isCounted =
     !areStates(run, page.schemaUid) && !isStateTableName(page.tables[0]?.name ?? '');
   const metas = await currentTables(environment.select, database.name, page.tables);

@@ -1,4 +1,13 @@
-/** Decides which rows an undone `update` still reaches, and what they become. Pure. */
+/**
+ * Decides which rows the undo of an `update` reverts, and what they become. Pure.
+ *
+ * For example, an update has changed a row (a, b) from (1, 5) to (2, 5):
+ *
+ *     now      after the undo
+ *     (2, 5)   (1, 5)
+ *     (2, 9)   (1, 9)   the update did not change b, so its later value stays
+ *     (3, 5)   (3, 5)   a was written again, so the row is left alone
+ */
 import {
   assert,
   isSameValue,
@@ -18,7 +27,10 @@ export class EarlierValues {
   /** By position in `#columns`; undefined for a column that was added later. */
   readonly #saved: readonly ({ readonly before: Vector; readonly after: Vector } | undefined)[];
   readonly #rowsByTable: Map<number, Map<number, number>>;
-  /** A set, because a row may be matched again after a conflict. */
+  /**
+   * The reverted rows that the update had not changed. It is a set and not a count, because a row
+   * may be matched again after a conflict.
+   */
   readonly #unchanged = new Set<number>();
 
   constructor(rows: EarlierRows, columns: readonly Column[]) {
@@ -40,8 +52,9 @@ export class EarlierValues {
   }
 
   /**
-   * Takes matches with the current value of each column, and their tables and stored times. Returns
-   * those in which all values that the update changed are still its own, followed by the new rows.
+   * `matches` has the current rows, and `keys` their tables and stored times. Returns the matches
+   * in which each column that the update changed still has the updated value, with the reverted
+   * values as further columns.
    */
   revert(matches: Batch, keys: { uids: Float64Array; times: Float64Array }): Batch {
     const current = matches.columns.slice(MatchColumn.values + 1);

@@ -77,7 +77,8 @@ async function matchByName(run: UndoRun, predecessors: readonly Predecessor[]): 
     if (holder === undefined) continue;
     const holderTags = tagsOfHolders.get(holder.name);
     const isCandidate = holder.uid > run.change.id && holder.schemaUid === table.schemaUid;
-    // The holder is just being created or changed. With no holder noted, the table waits for the next step.
+    // Its tags could not be read, because the holder is being created or changed. `holderUid` stays
+    // 0, so the mnode leaves the table dropped until the next step.
     if (isCandidate && tags !== undefined && holderTags?.length !== tags.length) continue;
     predecessor.holderUid = holder.uid;
     if (isCandidate && tags !== undefined && areSameTags(table.schema.tags, tags, holderTags!))
@@ -99,7 +100,7 @@ async function matchByTags(run: UndoRun, predecessors: readonly Predecessor[]): 
     tagHash: tagHashOf(schema.tags, tags!),
   }));
   const groups = [{ supertable: stableName!, uid: schemaUid, tags: schema.tags, series }];
-  // With this limit, it only searches.
+  // With `maxTables: 0`, this finds existing tables and creates none.
   const found = await mnode.ensureSeries(
     { db: database.name, groups, maxTables: 0, session },
     false,
@@ -107,7 +108,8 @@ async function matchByTags(run: UndoRun, predecessors: readonly Predecessor[]): 
   const taken = new Set(predecessors.map(({ successor }) => successor?.uid));
   const candidates = new Map<number, Predecessor>();
   for (const [at, table] of found.entries()) {
-    // Changes take their ids from the uids.
+    // Change ids and uids come from one counter, so a smaller uid means a table from before the
+    // drop.
     if (table.kind !== 'table' || table.uid < change.id || taken.has(table.uid)) continue;
     taken.add(table.uid);
     candidates.set(table.uid, open[at]!);

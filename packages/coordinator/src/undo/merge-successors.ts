@@ -11,7 +11,10 @@ import type { VgId } from '@tdnode/common';
 import { SuccessorRows, type Pair } from './successor-rows.ts';
 import type { UndoRun } from './undo-run.ts';
 
-/** Step 2 reads the successors again, so tables with more rows than this are sealed one after the other. */
+/**
+ * Step 2 reads the successors again while their writes wait. To keep that wait short, one seal
+ * covers tables with at most about this many rows in total.
+ */
 const SEALED_ROWS = 500_000;
 /** How often the lease of a seal is extended. */
 const RENEWAL_MS = 1000;
@@ -23,8 +26,8 @@ export interface Returned {
 }
 
 /**
- * Merges pairs of one supertable, and yields the predecessors as they return. It leaves those dropped
- * that meet a concurrent change. Throws TaosError.
+ * Merges pairs of one supertable, and yields the predecessors as they return. A predecessor stays
+ * dropped if a concurrent change interferes. Throws TaosError.
  */
 export async function* mergeSuccessors(
   run: UndoRun,
@@ -64,7 +67,8 @@ async function sealAndReplace(
   const sealId = await mnode.feed.sealSuccessors(seal);
   if (sealId === undefined) return [];
   let renewedAt = clock.monotonic();
-  // If the lease has ended, this makes a seal with another id, and the mnode refuses the last step.
+  // If the lease has expired, this creates a seal with a new id. The mnode then refuses
+  // `replaceSuccessors`, which has the old one.
   const renew = async (): Promise<void> => {
     if (clock.monotonic() - renewedAt < RENEWAL_MS) return;
     await mnode.feed.sealSuccessors(seal);

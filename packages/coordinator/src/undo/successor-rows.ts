@@ -17,7 +17,7 @@ import type { UndoRun } from './undo-run.ts';
 /** Rows are sent once this many bytes are waiting. Each write waits for a sync. */
 const PAYLOAD_BYTES = 1024 * 1024;
 
-/** What a predecessor has got of its successor's rows. */
+/** Describes the rows that have been copied from a successor to its predecessor. */
 export interface CopiedRows {
   readonly rows: number;
   /** Stored times. Without rows, `from` is the greater. */
@@ -44,7 +44,10 @@ export interface Pair {
 /** One table during one read. */
 interface Reading {
   readonly pair: Pair;
-  /** Of the rows up to the last one that was copied before. */
+  /**
+   * The hash of the rows up to the last time that was copied before. If it differs from
+   * `copied.hash`, those rows have changed since.
+   */
   readonly earlier: RowsHash;
   readonly all: RowsHash;
   rows: number;
@@ -98,7 +101,8 @@ export class SuccessorRows {
       pair.copied = isUnchanged ? { rows, from, to, hash: all.take() } : NOTHING_COPIED;
       if (!isUnchanged) changed.push(pair);
     }
-    // These have late or overwritten rows, and are copied whole.
+    // In these tables, rows were added or overwritten before the last copied time, so all their
+    // rows are copied again.
     return changed.length === 0 || this.copy(changed, onProgress);
   }
 
@@ -135,8 +139,9 @@ export class SuccessorRows {
 
   async #send(): Promise<void> {
     const { database, environment } = this.#run;
-    // Under `update 1` and 2, the rows meet the earlier ones as they would have without the drop.
-    // `update 0` would discard them, although their sender has seen them stored.
+    // With `update 1` or `update 2`, the database's rule merges rows of equal times as it would
+    // have without the drop. `update 0` would discard the successor's row, although its write was
+    // acknowledged, so that row overwrites instead.
     const rule = updateOf(database.options) === 0 ? 'overwrite' : undefined;
     const writers = [...this.#writers];
     this.#writers.clear();

@@ -17,7 +17,10 @@ export async function undoDeletedRows(run: UndoRun, rows: EarlierRows): Promise<
   await writeRows(run, rows, ownTables(run, rows));
 }
 
-/** A rollup that has yet to read the delete would remove the windows again. */
+/**
+ * Waits until the rollup has read the delete from the feed. If it read it after the undo, it would
+ * remove the restored states again.
+ */
 async function awaitRollup(
   { database, environment }: UndoRun,
   uid: number,

@@ -10,9 +10,15 @@ import { mergeSuccessors } from './merge-successors.ts';
 import { NOTHING_COPIED, type Pair } from './successor-rows.ts';
 import { undoFailed, type UndoRun } from './undo-run.ts';
 
-/** The pause after a step that has brought nothing back, as while another seal is in its way. */
+/**
+ * The pause after a step that has brought no table back, as while other tables of the vgroup are
+ * sealed.
+ */
 const RETRY_MS = 250;
-/** An abandoned seal ends after a few seconds, and so within this many pauses. */
+/**
+ * The undo fails after this many such steps in a row. They outlast an abandoned seal, which expires
+ * after a few seconds.
+ */
 const MAX_IDLE_STEPS = 60;
 
 /** Undoes `drop tables`, in steps. The last of them removes the change. Throws TaosError. */
@@ -101,7 +107,8 @@ class TablesUndo {
       this.#renamed++;
       this.#renameExample ||= `${newName} for ${name}`;
     }
-    // A sender that went on would have taken a hashed name again.
+    // A table with a hashed name needs no check for a divided series: a new table with its tags
+    // would have taken the same name.
     else if (!HASHED_NAME.test(name)) this.#named.push(name);
   }
 

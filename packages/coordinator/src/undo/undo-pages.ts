@@ -48,7 +48,8 @@ async function* fromAnyReplica(run: UndoRun, vgId: VgId): Pages {
         const outcome = yield* readPages(run, (position) =>
           vnodes.replicaUndoRows({ vgId, dnodeId, version, undoId, position }),
         );
-        // Most vgroups that a change does not list have had no part in it.
+        // If the change does not list this vgroup and its leader does not know the change, the
+        // vgroup had no part in it, and the other replicas are not asked.
         const isAsListed = outcome === 'absent' && !run.change.vgIds.includes(vgId);
         if (outcome === 'whole' || (isAsListed && dnodeId === dnodeIds[0] && failure === undefined))
           return outcome;
@@ -84,7 +85,8 @@ async function* fromLeader(run: UndoRun, vgId: VgId): Pages {
       if (outcome === 'whole' || failure === undefined) return outcome;
       break;
     } catch (error) {
-      // The router has retried all but a position that a new leader does not know.
+      // The router has already retried other errors. This one means that a new leader does not know
+      // the position, so the read starts over.
       if (!(error instanceof TaosError) || error.code !== ErrorCode.VND_ACTION_NEED_REPROCESSED)
         throw error;
       failure = error;

@@ -1,22 +1,29 @@
 import type { TimeRange, UndoRemainder, Undoable } from '@tdnode/contracts';
 
-/** The spans of all vgroups share one mnode record. */
+/** Limits the spans of all vgroups together, since they are stored in one mnode record. */
 const SPANS_MAX = 10_000;
 
 /**
- * Knows which rows of a change have yet to return, so that a later attempt leaves the others alone.
- * Beyond its limit it errs towards "not returned", and such rows are told only by their values. Pure.
+ * Tracks which rows of a change an undo has not restored yet, so that a later attempt skips the
+ * others. For example, an undo restores `d1` while `d2` is dropped. The times of the rows of `d2`
+ * are stored as the change's *remainder*, and a second undo after the undrop writes only those.
+ *
+ * With too many spans, it merges them, so restored rows may count as pending. The next attempt then
+ * recognizes those by their values. Pure.
  */
 export class UndoProgress {
-  /** Of the vgroups that this attempt has read to their end. */
+  /** The remainders of the vgroups that this attempt has read to their end. */
   readonly remainders: UndoRemainder[] = [];
   /** The tables whose tags this attempt has set. */
   readonly returnedTables: number[] = [];
   readonly #change: Undoable;
   readonly #spansMax: number;
-  /** By table, what earlier attempts have left of the current vgroup; undefined for all. */
+  /**
+   * By table, the times that earlier attempts have not restored in the current vgroup. Undefined if
+   * all rows are pending.
+   */
   #pending: Map<number, TimeRange[]> | undefined;
-  /** By table, what this attempt leaves of it. */
+  /** By table, the times that this attempt has not restored in the current vgroup. */
   #left = new Map<number, TimeRange[]>();
   #spans = 0;
 
@@ -50,7 +57,7 @@ export class UndoProgress {
   }
 
   endVgroup(vgId: number): void {
-    // Even one span for each table would be too many.
+    // Even one span per table would exceed the limit, so no remainder is stored for this vgroup.
     if (this.#left.size > this.#spansMax) return;
     const spans = [...this.#left].flatMap(([uid, own]) =>
       disjoint(own).map((span) => ({ uid, ...span })),

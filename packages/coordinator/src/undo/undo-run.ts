@@ -29,7 +29,10 @@ export class UndoCounts {
     return this.restored + this.rewritten + this.expired + this.dropped + this.returned;
   }
 
-  /** Counts the rows as returned that only looked rewritten, because they had their earlier values already. */
+  /**
+   * Moves rows from `rewritten` to `returned` if they were skipped only because they already had
+   * their earlier values.
+   */
   acceptPresent(): void {
     const present =
       this.rewritten - Math.min(this.rewritten, Math.max(0, this.absent - this.expired));
@@ -42,8 +45,9 @@ export class UndoCounts {
   }
 
   /**
-   * Prepares to count the rows since `start` again. Those that this undo has changed will then look
-   * rewritten, so they stay in `restored`, and are taken off `rewritten` in advance.
+   * Resets the counts to `start`, before a vgroup is read again from its first page. The rows that
+   * this undo has already changed will be counted as `rewritten` on the second reading. So they
+   * stay in `restored`, and are subtracted from `rewritten` in advance.
    */
   rewind(start: UndoCounts): void {
     const changed = this.restored - start.restored - (this.unchanged - start.unchanged);
@@ -52,7 +56,10 @@ export class UndoCounts {
     this.rewritten -= changed;
   }
 
-  /** Corrects a `rewind` for rows that did not look rewritten, as in a table that was dropped meanwhile. */
+  /**
+   * Corrects a `rewind` whose rows were not all counted as `rewritten` on the second reading, as
+   * when their table was dropped in between.
+   */
   settle(start: UndoCounts): void {
     const unmet = Math.max(0, start.rewritten - this.rewritten);
     this.restored -= unmet;

@@ -31,7 +31,7 @@ async function undoPage(run: UndoRun, correction: Correction, rows: EarlierRows)
     for await (const matches of readMatches(correction, { select, assigned: [] }))
       yield earlier.revert(matches, rowKeys(matches, planEnvironment.precision));
   }
-  // The select ends before the first step, so that it does not see the rows that those write.
+  // Read all matches before writing any, so that the select does not see the reverted rows.
   const reverted: Batch[] = [];
   for await (const batch of read(conditionFor(correction, rows))) reverted.push(batch);
   let restored = 0;

@@ -46,7 +46,7 @@ export async function executeUndo(
     const { warning, ...result } = await undoChange(statement, chosen, session, environment);
     return withWarnings(result, [...ofLast, warning]);
   } catch (error) {
-    // A part of the change is back, so the user must learn which change that is.
+    // A part of the change has been undone, so the error must say which change `undo last` meant.
     if (!(error instanceof PartialFailure) || ofLast.length === 0) throw error;
     const detail = [error.detail, ...ofLast].join('; ');
     throw new PartialFailure(error.code, error.message, { detail, cause: error });
@@ -83,7 +83,8 @@ async function undoChange(
       `change ${id} has rows of several supertables, which return only to their own tables`,
     );
   const [dropped] = droppedColumns;
-  // The rows would be written without that column, and lose the values that its own undo needs.
+  // The rows would be restored without the dropped column, so a later undo of that drop could not
+  // bring their values back.
   if (effect.kind === 'rows' && into === undefined && dropped !== undefined)
     throw undoFailed(
       `column ${dropped.name} is dropped; first run undo ${dropped.id} to keep its values, or purge change ${dropped.id} to give them up`,
@@ -108,13 +109,14 @@ async function undoInPlace(run: UndoRun): Promise<string[]> {
     if (effect.kind === 'rows') losses = await undoRows(run, effect, undefined);
     if (effect.kind === 'tags') divided = await undoTags(run, effect);
   } catch (error) {
-    // The client needs the first error, also if the mnode fails too.
+    // If saving fails too, the client still gets the original error.
     await failureOf(saveProgress(run));
     throw error;
   }
   const stale = losses.length === 0 ? await tellStreams(run) : [];
   const warnings = [...losses, ...leftOut(run)];
-  // What did not come back may still be wanted, in another table or after an undrop.
+  // The change stays listed if something was not restored: the user may still want it, with
+  // `undo … into` or after an undrop.
   if (warnings.length > 0) await saveProgress(run);
   else await environment.select.mnode.feed.forgetUndoable({ db: database.name, id });
   return [...warnings, ...divided, ...stale];
@@ -180,7 +182,8 @@ async function undoRows(
   if (lostVgIds.length === 0 && (hasRollup || counts.total >= effect.rows)) return [];
   const where = lostVgIds.length === 0 ? 'the vgroups' : `vgroup ${lostVgIds.join(', ')}`;
   const lost = `only ${counts.total} of ${effect.rows} rows were found: ${where} could not keep the others, because a disk was short of space or damaged, or because of a restore`;
-  // The mnode may have listed a statement whose dnode never learned of that, and so kept no rows.
+  // If the mnode's response to `beginUndoable` was lost, the change is listed although its
+  // statement saved no rows.
   const otherwise = '; or the statement lost contact with the mnode, and then failed or warned';
   return [counts.total === 0 && lostVgIds.length === 0 ? lost + otherwise : lost];
 }
@@ -188,7 +191,8 @@ async function undoRows(
 /** Returns a warning for each continuous query that does not follow by itself. */
 async function tellStreams({ change, database, environment, counts }: UndoRun): Promise<string[]> {
   const { mnode, featureLevel } = environment.select;
-  // A row that was written since takes the place of the deleted one.
+  // Rewritten rows do not prevent the report: a newer row stands in for the deleted one, so the
+  // range is complete again.
   const isDue =
     change.effect.kind === 'tags' ? counts.restored > 0 : counts.expired + counts.dropped === 0;
   if (!isDue || featureLevel() < Level.undoneLosses) return [];
@@ -226,7 +230,10 @@ function leftOut({ change: { id, effect, isShared }, counts }: UndoRun): string[
   return warnings;
 }
 
-/** Values cannot tell an update from a later one that has set the same. */
+/**
+ * Warns of later changes to the same table. An undo compares only values, so it also reverts a
+ * later update that has set the same ones.
+ */
 function laterChanges({ change: { effect }, counts }: UndoRun, ids: readonly number[]): string[] {
   if (effect.kind !== 'rows' || ids.length === 0) return [];
   const later = `later changes of the table (${ids.join(', ')}) may concern the same rows`;

@@ -1,11 +1,14 @@
-/** Tells the mnode of the statements that a user may try to take back with `undo last`, which it cannot. */
+/**
+ * Tells the mnode of statements that cannot be undone, so that `undo last` can warn that it takes
+ * back an earlier statement instead.
+ */
 import { Level } from '@tdnode/contracts';
 import type { Statement } from '@tdnode/sql';
 import { recordedText } from '../access/recorded-text.ts';
 import type { SelectEnvironment } from '../select/select.ts';
 import { failureOf } from '../write/write-errors.ts';
 
-/** The mnode stores no more of a statement. */
+/** The mnode stores at most this much of a statement's text. */
 const NOTED_BYTES = 1000;
 /** The statements of the mnode that remove or change something. */
 const CHANGES = /^(?:drop|alter|rename|purge|revoke|trim)/u;

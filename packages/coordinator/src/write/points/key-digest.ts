@@ -50,7 +50,8 @@ export class KeyDigest {
       b = scrambled(b ^ view.getInt32(at + 4, true));
       c = scrambled(c ^ view.getInt32(at + 8, true));
       d = scrambled(d ^ view.getInt32(at + 12, true));
-      // Each word reaches all four, reversibly, so that the next block cannot undo it in one.
+      // Mix each word into all four, reversibly, so that a difference in one word cannot be
+      // cancelled by one word of the next block.
       a = (a + b + c + d) | 0;
       b = (b + a) | 0;
       c = (c + b) | 0;

@@ -23,7 +23,10 @@ export class KnownSeries {
   readonly names: string[] = [];
   /** By measurement number; undefined until it has been looked up. */
   readonly supertables: (Supertable | undefined)[] = [];
-  /** By measurement number: the number of its supertable's `likeness`. */
+  /**
+   * By measurement number: the number of its supertable's `likeness`. Supertables with the same
+   * likeness have the same columns, so their rows can be parsed and sent together.
+   */
   readonly likenesses: number[] = [];
   /** By likeness number: the first supertable that had it. */
   readonly alike: Supertable[] = [];
@@ -124,7 +127,10 @@ export class KnownSeries {
     return number;
   }
 
-  /** A child table may have been renamed, which no vnode would notice in a write. */
+  /**
+   * Invalidates the series whose senders name their tables. Such a table may have been renamed,
+   * which no vnode would notice in a write.
+   */
   #invalidateNamedTables(): void {
     // `clear` allocates, and this runs for each dropped table.
     if (this.withNamedTables.size === 0) return;

@@ -51,9 +51,9 @@ export class PointBatch {
   /** The measurements that have rows, in the order of their first points. */
   readonly measurements: UsedMeasurements;
   /**
-   * Whether measurements whose supertables are alike share their rows, as thousands of metrics with
-   * a few samples each should. Only the columns of shared rows' `stored` mean anything, and their
-   * `name` does not.
+   * Whether measurements whose supertables have the same columns share one `PointRows`, which suits
+   * thousands of metrics with a few samples each. In shared rows, only the columns of `stored` are
+   * meaningful, and `name` is not.
    */
   sharesRows = false;
   /** The points to read. */

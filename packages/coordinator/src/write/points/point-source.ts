@@ -175,7 +175,8 @@ export class PointSource implements WriteSource<PointsWritten> {
       for (const rows of batch.used) rows.complete();
     } catch (error) {
       if (!batch.sharesRows || !(error instanceof TaosError)) throw error;
-      // A shared row has a cell for the fields of all measurements, so their own rows may still fit.
+      // A shared row has a cell for the fields of all measurements, so the request may still fit in
+      // memory without sharing.
       this.#mayShareRows = false;
       this.end();
       return this.#currentBatch();
@@ -283,8 +284,9 @@ export class PointSource implements WriteSource<PointsWritten> {
   }
 
   /**
-   * Under `update 0`, a second point of a series and time adds the fields that the first lacks. That
-   * makes a vnode look up each late row, which a supertable of one field is spared.
+   * Whether the write uses the rule `complete`: under `update 0`, a second point of a series and
+   * time adds the fields that the first lacks. A vnode must then look up each late row, so the rule
+   * is not used if all supertables have only one field.
    */
   #completesRows({ used }: PointBatch, options: DbMeta['options']): boolean {
     if (updateOf(options) !== 0 || !this.#catalog.canCompleteRows) return false;
@@ -305,7 +307,10 @@ function countRows({ used }: PointBatch): number {
   return used.reduce((sum, { rows }) => sum + rows, 0);
 }
 
-/** Requests that have waited for the same tables would otherwise all go on in one step. */
+/**
+ * Yields after a long request. Requests that have waited for the same tables would otherwise all
+ * continue in one event loop iteration.
+ */
 async function yieldIfLong(rows: number): Promise<void> {
   if (rows >= LONG_ROWS) await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
 }

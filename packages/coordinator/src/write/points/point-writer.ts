@@ -61,7 +61,10 @@ export type PointCounter = { -readonly [Name in keyof PointCounts]: number };
  */
 const WARNING_INTERVAL_MS = 3_600_000;
 
-/** Cached series beyond a small `maxSeries`, which SQL's tables are not limited by. */
+/**
+ * The cache may hold this many series beyond twice `maxSeries`, because that setting does not limit
+ * the tables that SQL creates.
+ */
 const SPARE_SERIES = 1_000_000;
 
 /** Writes points, and keeps each database's series cache up to date with the mnode. */
@@ -127,7 +130,8 @@ export class PointWriter {
         this.#warn(database, database.meta);
       return written;
     } catch (error) {
-      // A name that is no database must take no memory, but an outage must not empty the cache.
+      // Forget the entry of a name that is no database, so that it takes no memory. One with cached
+      // series stays, so that an outage of the mnode does not empty the cache.
       if (database.meta === undefined && database.known.byteSize === 0) this.#databases.delete(db);
       throw error;
     } finally {
@@ -145,7 +149,7 @@ export class PointWriter {
     let bytes = 0;
     for (const { known } of this.#databases.values()) bytes += known.byteSize;
     if (bytes <= this.#options.cacheBytes) return;
-    // Every database gives way, so that those which are dropped or idle shrink to nothing.
+    // Every database evicts, so that those which are dropped or idle shrink to nothing over time.
     for (const database of this.#databases.values()) database.evict();
   }
 

@@ -10,8 +10,8 @@ const BEGINNING: Start = { offset: 0, line: 0 };
 
 /**
  * The points of a request that are stored together: all of them, unless they do not fit in memory.
- * A reader begins at `start`, and asks `endsAt` before each point. One that does neither is never
- * given less than its whole request.
+ * A reader begins at `start`, and asks `endsAt` before each point. If a reader does neither, its
+ * request is never divided.
  */
 export class RequestPart {
   readonly start: Start;

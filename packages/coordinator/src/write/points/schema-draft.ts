@@ -82,8 +82,8 @@ export class SchemaDraft {
   }
 
   /**
-   * The names of the needed tags that the supertable cannot have. Its room shrinks unless a tag is
-   * dropped, so a series gets the same answer each time.
+   * The names of the needed tags that the supertable cannot take. Its room only shrinks, unless a
+   * tag is dropped, so a series gets the same answer each time.
    */
   misfits(needs: readonly Need[]): Set<string> {
     const trial = this.#newTrial();

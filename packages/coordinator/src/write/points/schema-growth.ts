@@ -153,7 +153,8 @@ function fieldNeeds(
 ): Need[] {
   const needs: Need[] = [];
   for (const field of fields) {
-    // The row may not be the one that has sent a NULL, so a lock must not refuse it for that.
+    // `hasSentNull` does not say which row sent the NULL, so a locked schema must not refuse this
+    // row for it.
     if (field.isNull(row) && (isLocked || !field.hasSentNull)) continue;
     const { name, type } = field;
     const bytes = isStringType(type) ? Math.max(1, field.lengthOf(row)) : typeWidth(type);
@@ -179,7 +180,7 @@ function placeTags(
   { allowsOverflow }: SchemaRules,
 ): PlacedTags {
   const needs = tagNeeds(key, draft);
-  // A lock refuses the series by the name of its own label.
+  // A locked schema gets no overflow tag, so that the refusal names the series' own label.
   const hasOverflow = stored.overflowTag !== undefined || (allowsOverflow && !stored.isLocked);
   const misfits = key.hasLabels && hasOverflow ? draft.misfits(needs) : new Set<string>();
   if (misfits.size === 0) return { values: undefined, needs, needsOverflowTag: false };

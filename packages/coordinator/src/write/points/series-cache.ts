@@ -8,7 +8,7 @@ const FIRST_CAPACITY = 64;
 const MAX_PREDICTED_BYTES = 1024;
 /** The share of the series that an eviction keeps at most. */
 const KEPT_SHARE = 3 / 4;
-/** A series that was not used during this many evictions is no longer sent. */
+/** A series that was not used during this many evictions is assumed to be no longer sent. */
 const MAX_AGE = 12;
 
 /**

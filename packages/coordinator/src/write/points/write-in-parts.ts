@@ -7,8 +7,8 @@ import { RequestPart } from './request-part.ts';
 const MAX_ATTEMPTS = 256;
 
 /**
- * Stores a request as a whole or, if memory is refused, in smaller parts. A sender would repeat the
- * same request for ever, or drop it. If a part fails, those before it stay stored.
+ * Stores a request as a whole or, if memory is refused, in smaller parts. Refusing it instead would
+ * make its sender repeat it forever, or drop it. If a part fails, those before it stay stored.
  */
 export async function writeInParts(
   write: (part: RequestPart) => Promise<PointsWritten>,
@@ -26,7 +26,7 @@ export async function writeInParts(
       part = current.next();
     } catch (error) {
       part = lacksMemory(error) ? current.firstHalf() : undefined;
-      // Less cannot be tried, or would not help.
+      // The error is not about memory, or the part cannot be divided further.
       if (part === undefined) throw error;
     }
   }
