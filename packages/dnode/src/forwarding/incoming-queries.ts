@@ -19,7 +19,10 @@ import { decodeRequests } from './query-requests.ts';
 const MAX_HELD = 512;
 /** How long a fragment waits to be taken over. An RPC that comes later starts it again. */
 const HOLD_MS = 30_000;
-/** How long a result waits for the others of its frame: two time slices of an engine. */
+/**
+ * How long a finished result waits for the other fragments of its `query` frame, so that they share
+ * a response: two time slices of an engine.
+ */
 const GATHER_MS = 10;
 
 /** Dependencies of `IncomingQueries`. */
@@ -100,7 +103,8 @@ export class IncomingQueries {
     threadWatch.begin('(a query for another dnode)', now);
     const response: Response = { to, level, running: 0, results: [], bytes: 0, timer: undefined };
     const requests = bytes && unlessRefused(() => decodeRequests(bytes, level));
-    // The number of requests is unknown, so any others continue by RPC when they are overdue.
+    // A frame that cannot be decoded has an unknown number of requests. Only the first is declined;
+    // the sender continues any others by RPC when they are overdue.
     if (requests === undefined) return this.#decline(response, id);
     requests.forEach((request, i) => this.#run(response, id + i, request, now + HOLD_MS));
   }
@@ -117,7 +121,7 @@ export class IncomingQueries {
   }
 
   #finish(response: Response, id: number, batches: readonly Uint8Array[] | undefined): void {
-    // Otherwise it was cancelled, or already taken over.
+    // A fragment that is not held was cancelled, or already taken over by an RPC.
     if (this.#heldFor(response.to).get(id) !== undefined) this.#gather(response, id, batches);
     if (--response.running === 0) this.#sendResults(response);
     else if (response.results.length > 0)

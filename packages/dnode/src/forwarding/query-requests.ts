@@ -3,8 +3,8 @@
  * below it a single one.
  *
  * A fragment of a cached plan travels as the plan's template and its own few values. Both dnodes
- * cache the template, so they neither encode nor decode it again. Every frame has it all the same,
- * so neither depends on what the other remembers.
+ * cache the template, so they neither encode nor decode it again. Every frame still contains the
+ * template, so neither dnode depends on the other's cache.
  */
 import { decode, encode, malformed } from '@tdnode/codec';
 import { BoundedCache } from '@tdnode/common';
@@ -92,7 +92,7 @@ function decodeTemplate(bytes: Uint8Array, level: number): Template {
   const fragment = decode(runnableFragment, new Uint8Array(bytes), level);
   if (!mayBeTemplate(fragment)) throw malformed(`values for a fragment of kind ${fragment.kind}`);
   if (bytes.length > MAX_TEMPLATE_BYTES) return fragment;
-  // With a shape, the engines cache it too.
+  // A `shape` object makes the engines cache the template too.
   const template = { ...fragment, shape: {} };
   decoded.set(key, { level, template });
   return template;

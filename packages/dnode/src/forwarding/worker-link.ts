@@ -146,7 +146,8 @@ export class WorkerLink implements LinkHandler {
 
   readonly #sendQueryFrame: SendQueryFrame = (_dnodeId, frame) => {
     const hasData = frame.kind === QueryFrameKind.query || frame.kind === QueryFrameKind.result;
-    // What is refused continues as a stream, which lets writes pass.
+    // A query or result that is refused here continues as a stream, whose frames let writes pass
+    // between them.
     if (hasData && this.#link.queuedBytes() >= QUEUED_RESULT_BYTES) return false;
     return this.#link.send(NO_VGROUP, [encodeQueryFrame(frame)], 'live');
   };

@@ -55,7 +55,8 @@ export class GrantedLeases {
         expiry.cancel();
         resolve();
       };
-      // After any failure the lease must run out: a firewall may refuse connections to a running dnode.
+      // A failure does not end the lease, which must then expire. Even a refused connection does
+      // not prove that the dnode is down, since a firewall may refuse it.
       caches.invalidate([]).then(confirmed, reportIfBug);
     });
   }

@@ -200,7 +200,8 @@ export class MnodeHost {
       await this.#transition;
       await this.#mnode?.close();
     } finally {
-      // Not earlier: a leader that is cut off waits for its last records until a tick makes it step down.
+      // The ticker stops last: a leader that is cut off waits for its last records until a tick
+      // makes it step down.
       this.#ticker?.stop();
     }
   }

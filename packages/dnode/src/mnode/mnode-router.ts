@@ -247,7 +247,10 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
     this.#options.remote.close();
   }
 
-  /** Like `#route`, but the caller learns nothing that another thread's selects could still miss. */
+  /**
+   * Like `#route`, but returns only when the recalled read leases have ended. So the caller learns
+   * of no change that a select on another thread could still miss.
+   */
   async #callLeader<T>(
     request: (service: MnodeService) => Promise<T>,
     isIdempotent = true,
@@ -314,7 +317,8 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
   }
 
   #notify(change: CatalogChange): void {
-    // The news may come from another leader than the lease.
+    // A reset of all caches may come from a new leader, so the lease from the previous one is not
+    // used.
     if (change.db === '') this.freshness.expire();
     for (const listener of this.#listeners) listener(change);
   }

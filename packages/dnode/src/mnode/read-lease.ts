@@ -15,9 +15,12 @@ import type { Mnode } from '@tdnode/mnode';
 import { ChangeLog } from './change-log.ts';
 import { GrantedLeases, type LeaseHolder } from './granted-leases.ts';
 
-/** After this many changes within this time, the leader grants no leases. */
+/** The leader grants no leases while it makes this many changes within this time. */
 const BUSY = { changes: 16, ms: 250 };
-/** An older confirmation is not waited for, since it may be stuck or about to time out. */
+/**
+ * A caller joins a confirmation in flight only if that is younger than this. An older one may be
+ * stuck or about to time out.
+ */
 const SHARED_MS = 100;
 
 /** Dependencies of `ReadLease`. */
@@ -33,6 +36,13 @@ export interface ReadLeaseOptions {
 /**
  * Knows whether this thread's caches are current enough for selects, and passes that on to other
  * dnodes and HTTP workers. See docs/internals/protocols/catalog.md.
+ *
+ * For example, on a dnode without the mnode leader:
+ *
+ *       0 ms   a select *confirms* the caches: it gets the missed changes and a lease of 500 ms
+ *     100 ms   a select uses the caches, and sends nothing to the mnode
+ *     200 ms   the leader logs `create view`, and *recalls* the lease before that statement returns
+ *     300 ms   a select confirms again, and so learns of the view
  */
 export class ReadLease implements CatalogFreshness {
   readonly granted: GrantedLeases;
@@ -47,9 +57,12 @@ export class ReadLease implements CatalogFreshness {
   #position = NO_POSITION;
   #lagging: readonly string[] = [];
   #end = -Infinity;
-  /** Counts recalls, so that a lease which one has overtaken is not used. */
+  /** Counts recalls. A lease is not used if a recall has arrived while it was being requested. */
   #recalls = 0;
-  /** Callers of `confirm` are numbered. A round serves those that arrived before it was sent. */
+  /**
+   * Callers of `confirm` are numbered. A *round* is one confirmation, which serves the callers that
+   * arrived before it was sent.
+   */
   #arrived = 0;
   #served = 0;
   #round: { readonly sentAt: number; readonly done: Promise<void> } | undefined;
@@ -79,7 +92,8 @@ export class ReadLease implements CatalogFreshness {
   /** Follows the local leader, or with undefined a remote one. */
   setLocal(mnode: Mnode | undefined): void {
     this.#local = mnode;
-    // A request under way may be redirected to this dnode, whose handler must not wait for it.
+    // A round in flight may be redirected to this very dnode. Its handler must start a new round,
+    // or it would wait for itself.
     this.#round = undefined;
     this.#stopListening?.();
     this.#stopListening = mnode?.onOutdated((changes) => this.#onLocalChange(changes));
@@ -107,12 +121,18 @@ export class ReadLease implements CatalogFreshness {
     return { readNews: this.#log.since(position), lagging, leaseMs };
   }
 
-  /** A new leader does not know to whom the last one has granted leases, so any dnode may have one. */
+  /**
+   * Records a lease for every other dnode, since a new leader does not know which ones the previous
+   * leader has granted.
+   */
   #assumeLeases(mnode: Mnode): void {
-    // A leader of an earlier release lets its workers' leases outlast its own.
+    // Below `Level.leaderLeases`, the previous leader's host gets no shorter lease, because the
+    // leases of its HTTP workers may outlast its Raft lease.
     const last = mnode.featureLevel >= Level.leaderLeases ? mnode.predecessor : undefined;
     for (const dnodeId of mnode.otherDnodes()) {
-      // The last leader's host can only have a lease from before that leader's term or its members.
+      // The previous leader's Raft lease has ended, and its workers' leases with it. Its host can
+      // only hold a lease from before that leader's term, or from before the last change of
+      // members, and that was at least `knownMs` ago.
       const hasLed = last !== undefined && dnodeOf(last.id) === dnodeId;
       const leaseMs = hasLed ? READ_LEASE_MS - last.knownMs : READ_LEASE_MS;
       if (leaseMs > 0) this.granted.grant(dnodeId, leaseMs);
@@ -122,10 +142,11 @@ export class ReadLease implements CatalogFreshness {
   #grantableMs(holder: LeaseHolder): number {
     const now = this.#options.clock.monotonic();
     if (this.#local === undefined) return Math.max(0, this.#end - now);
-    // Each of many changes would wait for a recall, which costs more than the lease saves.
+    // While changes are frequent, each would wait for a recall, which costs more than leases save.
     const isBusy = now - this.#changedAt[0]! < BUSY.ms;
     if (isBusy || !this.#local.hasLease) return 0;
-    // If this host dies, the next leader need not wait for its HTTP workers' leases.
+    // A worker's lease ends with the Raft lease, so that if this host dies, the next leader need
+    // not wait for it.
     const isWorker = typeof holder !== 'number';
     return isWorker ? Math.min(READ_LEASE_MS, this.#local.leaseMs) : READ_LEASE_MS;
   }

@@ -45,7 +45,8 @@ export class Absences {
   async #awaitPing(dnodeId: number): Promise<void> {
     const { silentMs, clock, electionTimeoutMs } = this.#options;
     const lostAt = clock.monotonic() - silentMs(dnodeId);
-    // A dnode that has answered without a connection is more likely busy than down.
+    // A dnode that has answered a ping since replication lost it is more likely busy than down, so
+    // its answer is awaited without the short limit.
     const hasAnswered = (this.#answeredAt.get(dnodeId) ?? -Infinity) > lostAt;
     const pinging = this.#ping(dnodeId);
     if (hasAnswered) await pinging;
@@ -60,7 +61,8 @@ export class Absences {
     try {
       await ping(dnodeId);
     } catch (error) {
-      // Any other error is an answer, which the request will get too and report.
+      // Any other error proves that the dnode is up. The request will get the same error and report
+      // it.
       if (error instanceof NetworkError) return void this.#answeredAt.delete(dnodeId);
     }
     this.#answeredAt.set(dnodeId, clock.monotonic());

@@ -1,11 +1,15 @@
 import type { VgId } from '@tdnode/common';
 
-/** A fragment that takes this long is worth a survey, and that survey waits no longer for a replica. */
+/**
+ * After a fragment of this length, the next read surveys the replicas. The survey waits this long
+ * for their answers.
+ */
 const LONG_FRAGMENT_MS = 50;
 
 /**
  * Decides which reads may go to a follower (`slaveQuery`). Such a read must first survey the
- * replicas, which costs more than a short fragment, so only those after a long one do.
+ * replicas, which costs more than a short fragment. So a read is spread only if the vgroup's last
+ * fragment was long.
  */
 export class ReadSpreader {
   /** The vgroups whose last fragment was long. */

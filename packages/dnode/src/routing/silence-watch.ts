@@ -5,7 +5,10 @@ import type { Survey } from './replica-survey.ts';
 /** The interval of checks, and the least time by which an examined call is overdue. */
 const CHECK_MS = 500;
 
-/** Calls are mostly overdue because dnodes are busy, and a survey of every vgroup would add to that. */
+/**
+ * A check surveys at most this many vgroups at first. Calls are mostly overdue because dnodes are
+ * busy, and a survey of every vgroup would add to that.
+ */
 const SAMPLED_VGROUPS = 8;
 
 interface PendingCall {
@@ -65,7 +68,7 @@ export class SilenceWatch {
     // These go to the back of the queue for the next sample.
     for (const call of overdue) if (sample.includes(call.vgId)) call.remainingMs = 0;
     const areSilent = await Promise.all(sample.map((vgId) => this.#examine(vgId)));
-    // A thread that hangs has other vgroups too.
+    // If one replica is silent, its thread may hang, so the remaining vgroups are examined too.
     if (areSilent.includes(true)) await Promise.all(vgIds.map((vgId) => this.#examine(vgId)));
     this.#timer = undefined;
     if (this.#pending.size > 0) this.#scheduleCheck();

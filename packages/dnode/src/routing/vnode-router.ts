@@ -165,8 +165,9 @@ export class VnodeRouter {
       this.#call(vgId, isIdempotent, (vnode) => vnode.write(vgId, kind, bytes));
     switch (kind) {
       case 'submit': {
-        // A vnode recognizes the retry of a write with a sender. Any other could overwrite newer
-        // values, unless the first row with a timestamp stays.
+        // A write may be retried if it names its sender, since the vnode then recognizes the
+        // repeat. Otherwise a retry could overwrite newer values, and is safe only if the first row
+        // with a timestamp stays.
         const { mode, rule, sender } = readMark(own);
         const keepsFirst =
           mode === 'insert' && rule !== 'overwrite' && this.#options.placements.keepsFirst(vgId);

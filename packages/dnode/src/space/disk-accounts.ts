@@ -18,7 +18,10 @@ import {
 } from '@tdnode/contracts';
 import { Surveyor, type SurveyServices } from './surveyor.ts';
 
-/** After this long without an mnode, each owner gives up what a shortage needs by itself. A failover takes less. */
+/**
+ * After this long without a response from the mnode, the horizon becomes infinite, so a disk that
+ * is short gives up kept data without waiting for orders. An mnode failover takes less time.
+ */
 const UNGUIDED_MS = 30_000;
 
 /** The dependencies and settings of `DiskAccounts`. */
@@ -28,7 +31,10 @@ export interface AccountsOptions extends SurveyServices {
   readonly disks: readonly DiskHealth[];
   /** `minimalDataDirGB`. */
   readonly minimum: FreeMinimum;
-  /** The size of the queries' files in the primary folder. They have no names. */
+  /**
+   * The size of the queries' temporary files in the primary folder. They are unlinked, so a survey
+   * does not find them.
+   */
   readonly temporaryBytes: () => number;
 }
 
@@ -56,7 +62,10 @@ export class DiskAccounts {
   /** When the first report without a response was made, in monotonic ms. */
   #unansweredSince: number | undefined;
 
-  /** Must precede the engines, so that they give up nothing before the mnode has answered. */
+  /**
+   * Must be created before the engines start. It sets each horizon to 0, so that they give up
+   * nothing until the mnode has answered.
+   */
   constructor(options: AccountsOptions) {
     const { fs, disks } = options;
     this.#options = options;
@@ -86,7 +95,10 @@ export class DiskAccounts {
     });
   }
 
-  /** Whether no disk has `minimalDataDirGB` free, apart from what running work has borrowed. */
+  /**
+   * Whether every disk has less than `minimalDataDirGB` free, even if lent files and the output of
+   * running background work count as free.
+   */
   get areAllBelowMinimum(): boolean {
     return [...this.#devices.values()].every(
       ({ account }) => account.settledBytes + account.total('lent') < account.minimalFreeBytes,
@@ -110,7 +122,10 @@ export class DiskAccounts {
     }
   }
 
-  /** Takes the decisions of a status response. Below `Level.diskAccounts` it has none. */
+  /**
+   * Applies the horizons from the mnode's status response. Below `Level.diskAccounts` the response
+   * has none, and every horizon becomes infinite.
+   */
   follow(horizons: readonly DiskHorizon[] | undefined): void {
     this.#unansweredSince = undefined;
     for (const [number, { account }] of this.#devices) {
@@ -119,7 +134,10 @@ export class DiskAccounts {
     }
   }
 
-  /** Closed files count as lent for a while longer, because the file system may show their space late. */
+  /**
+   * Enters the size of the temporary files as `lent`. A smaller size is entered only after
+   * `LATE_SPACE_MS`, because the file system may be late to show the space of closed files as free.
+   */
   #enterLent(device: Device, temporaryBytes: number): void {
     const now = this.#options.clock.monotonic();
     const hasShrunk = temporaryBytes < device.share.get('lent');
@@ -138,7 +156,8 @@ export class DiskAccounts {
       for (const purpose of VNODE_PURPOSES) use[purpose] += space![purpose];
 
     const open = new Set(vnodes.map(({ vgId }) => vgId));
-    // A purge of vnode_bak/ changes only the free space. A fall tells nothing, since every write causes one.
+    // A rise of the free space brings the next survey forward, since it is the only sign that
+    // vnode_bak/ was purged. Falls are ignored, because every write causes one.
     const freeMib = Math.round(account.settledBytes / 2 ** 20);
     if (freeMib > device.freeMib) device.rises++;
     device.freeMib = freeMib;

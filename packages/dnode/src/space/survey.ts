@@ -42,7 +42,8 @@ export async function surveyFolders(
   function count(path: string, { bytes, inode, links }: FileFacts): void {
     const names = (namesByInode.get(inode) ?? 0) + 1;
     if (links > 1) namesByInode.set(inode, names);
-    // A file counts at its last name. If that never comes, a vnode reports it.
+    // A file with hard links is counted once, when its last link is found. If the survey does not
+    // find all links, one belongs to an open vnode, which reports the file itself.
     if (names < links) return;
     const purpose = PURPOSE_BY_PATH.find(([pattern]) => pattern.test(path))?.[1] ?? 'metadata';
     survey.use[purpose] = (survey.use[purpose] ?? 0) + bytes;
@@ -64,7 +65,9 @@ export async function surveyFolders(
   return survey;
 }
 
-/** Other threads remove files all the time. */
+/**
+ * Resolves to undefined if the file is missing, since other threads remove files during a survey.
+ */
 async function unlessGone<T>(call: Promise<T>): Promise<T | undefined> {
   try {
     return await call;

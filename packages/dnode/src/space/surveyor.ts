@@ -7,7 +7,10 @@ import {
 } from '@tdnode/common';
 import { surveyFolders, type Survey } from './survey.ts';
 
-/** The pause after a survey, for each name in it. A name costs about 50 µs. */
+/**
+ * The pause between surveys, per file or folder that the last one looked up. A lookup takes about
+ * 50 µs.
+ */
 const PAUSE_MS_PER_NAME = { urgent: 1, changed: 20, quiet: 500 } as const;
 
 /** The dependencies of a `Surveyor`. */
@@ -32,7 +35,10 @@ export class Surveyor {
     this.#folders = folders;
   }
 
-  /** Returns the last survey, and starts the next if it is due. `state` changes when the files may have. */
+  /**
+   * Returns the last survey, and starts the next if it is due. The caller passes a different
+   * `state` whenever the files may have changed, which shortens the pause.
+   */
   read(open: ReadonlySet<number>, state: string, isUrgent: boolean): Survey {
     const isChanging = state !== this.#lastState || (this.#last.use.inProgress ?? 0) > 0;
     const pace = isUrgent ? 'urgent' : isChanging ? 'changed' : 'quiet';
