@@ -1,17 +1,26 @@
 /**
- * Pure choice of a part of a row of tables. A run is a range of neighbours that all move, and a cut
- * is a place between a table that moves and one that stays.
+ * Chooses the tables that a split moves, from an ordered list of tables. Pure. A *run* is a range
+ * of neighbours that all move, and a *cut* is a place between a table that moves and one that
+ * stays.
  *
- * The tables are first gathered into a bounded number of cells, of which a heavy table has its own.
- * A local search then flips cells between moving and staying, for as long as that lowers the cost:
- * the squared errors of the part's bytes, writes and tables, plus a little for each cut.
+ * For example, to move half of six tables with these sizes:
+ *
+ *     bytes   10  10  10  10  40  40
+ *     moves   -   -   x   x   x   -     one run and two cuts: 60 of 120 bytes, 3 of 6 tables
+ *
+ * The tables are first gathered into a bounded number of *cells*, of which a heavy table has its
+ * own. A local search then flips cells between moving and staying, for as long as that lowers the
+ * cost: the squared errors of the part's bytes, writes and tables, plus a little for each cut.
  */
 import type { TableLoads } from '@tdnode/contracts';
 
 /** The tables that are visited between two yields. */
 export const TABLES_PER_STEP = 8192;
 
-/** A part may miss its bytes or writes by this share at no cost, or by amounts that tell nothing. */
+/**
+ * A part may miss its target of bytes or writes at no cost by this share, or by these amounts,
+ * which are too small to matter.
+ */
 const SLACK_SHARE = 0.02;
 const SLACK_BYTES = 16 * 1024;
 const SLACK_ROWS = 100;
@@ -22,12 +31,15 @@ const LEAST_GAIN = CUT_COST / 4;
 
 /**
  * The weight of the number of tables in the cost. A search first looks for a part that is right in
- * all three measures, and then lets the number give way to the other two.
+ * all three measures, and then lowers this weight in favour of bytes and writes.
  */
 const FIRST_COUNT_WEIGHT = 1;
 const FINAL_COUNT_WEIGHT = 0.02;
 
-/** A giant is a table that exceeds a part. It moves only if that gains this much, as beside another giant. */
+/**
+ * A *giant* is a table that alone exceeds a part. Moving it as the part costs this much, so it
+ * moves only if that clearly helps, as when there is a second giant.
+ */
 const GIANT_COST = 0.02;
 
 /** Tables are alike if none has more than this many times the mean. */
@@ -74,8 +86,8 @@ interface Goal extends Record<keyof Amount, Aim> {
 }
 
 /**
- * Chooses one of `parts` parts, of at least as many tables. If the last tables will do, it is those.
- * Yields where other work may run.
+ * Chooses one of `parts` parts. There must be at least that many tables. It takes the last tables
+ * if they are good enough. Yields where other work may run.
  */
 export function* chooseRuns(loads: TableLoads, parts: number): Generator<void, Choice> {
   const total = yield* totalOf(loads);
@@ -137,7 +149,7 @@ function goalOf(cells: readonly Cell[], total: Amount, parts: number): Goal {
     const mean = total[measure] / total.tables;
     const areAlike = cells.every((cell) => cell[measure] <= ALIKE_RATIO * mean * cell.tables);
     const amounts = cells.map((cell) => cell[measure]);
-    // The planner's forecast rounds a part of equal tables down.
+    // For equal tables, the target is rounded down to whole tables, as in the planner's forecast.
     const target = areAlike ? mean * tables : fairPart(amounts, total[measure], parts);
     const unit = Math.max(1, total[measure] / parts);
     const largest = Math.max(...amounts);

@@ -139,9 +139,9 @@ function* choose(
 }
 
 /**
- * Returns the tables' positions, sorted by their relative age within their kind. So a device's tables
- * are neighbours even if they were created supertable by supertable, and a run has its share of each
- * supertable. It is a counting sort, because that can pause.
+ * Returns the tables' positions, sorted by their relative age within their supertable. A device's
+ * tables thus become neighbours even if they were created supertable by supertable, and a run has
+ * its share of each supertable. It uses a counting sort, which can yield between steps.
  */
 function* neighbourOrder({ kinds, counts }: Tables): Generator<void, Uint32Array> {
   const { length } = kinds;

@@ -27,7 +27,10 @@ export class MovingTables {
   /** The vgroup's tables at the start. */
   readonly #list: TableList;
 
-  /** `chosen` must ascend. It does not pause, so that the tables can be released as they are. */
+  /**
+   * `chosen` must ascend. The constructor does not yield, so no table can change before the caller
+   * proposes their `release`.
+   */
   constructor({ db, vgroup: { vgId } }: VgroupPlace, chosen: Float64Array) {
     const { tables } = db;
     this.#db = db;

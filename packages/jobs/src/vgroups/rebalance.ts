@@ -71,7 +71,8 @@ async function makePlannedSplit(context: Context, job: Job, split: SplitRequest)
   } catch (error) {
     const hasNoPlace = error instanceof TaosError && error.code === ErrorCode.MND_NO_ENOUGH_DNODES;
     if (!hasNoPlace || job.doneBytes === 0) throw error;
-    // The job's earlier copies may count twice: in their disks' reports, and as not yet reported.
+    // The job's earlier copies may be counted twice: in their disks' reports, and as pending
+    // copies. Wait until they are no longer pending, and try again.
     job.message = 'waiting for the dnodes to report their free space';
     await context.clock.sleep(context.cluster.planner.diskReportDelayMs);
     await splitVgroup(context, job, split);

@@ -37,7 +37,10 @@ import type { PinnedSnapshot } from './pinned-snapshot.ts';
 import { seedSchemas, type SeedContent } from './seed-catalog.ts';
 import { withSnapshots, type TakeSnapshot } from './with-snapshots.ts';
 
-/** Writes stop when one round of the WAL has at most this many bytes, or is no smaller than the one before. */
+/**
+ * The split stops writes to the moving tables once a round of catching up has at most this many
+ * bytes of WAL, or no fewer than the round before.
+ */
 const CAUGHT_UP_BYTES = 512 * 1024;
 /** A failover or a concurrent drop fails an attempt. */
 const ATTEMPTS = 3;
@@ -208,7 +211,8 @@ async function adopt(work: Split, tables: MovingTables): Promise<void> {
   const { context, order, target, building } = work;
   const { vgId, replicas } = target;
   const content = currentContent(work, tables);
-  // Any other supertable could be dropped before the new vgroup is there to learn of it.
+  // Only the supertables of the moving tables are sent now. Any other could be dropped before the
+  // new vgroup is in the catalog, which would then never learn of the drop.
   const { supertables } = tables;
   await target.select(seedSchemas(context, { ...content, supertables }), tables.all.pieces());
   const { version } = await target.finish({

@@ -10,7 +10,10 @@ import {
 } from './damaged-replica.ts';
 import { PinnedSnapshot } from './pinned-snapshot.ts';
 
-/** A replica that has spoiled this many copies is left out: its disk keeps damaging files. */
+/**
+ * A replica is skipped once this many copies have failed on its damaged files, since its disk keeps
+ * damaging them.
+ */
 const DAMAGED_COPIES_MAX = 3;
 
 /** Which replica a snapshot comes from, and which rows. */
