@@ -19,7 +19,7 @@ export class Draft {
   readonly #busy = new Map<number, number>();
   readonly #moving = new Set<VgroupPiece>();
 
-  /** Without the limits, a draft shows also the moves that wait for their turn. */
+  /** With `isLimited: false`, the draft also has the moves that the limits would delay. */
   constructor(layout: Layout, { isLimited = true } = {}) {
     this.layout = layout;
     this.#pieces = layout.allPieces();

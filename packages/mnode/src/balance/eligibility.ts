@@ -5,7 +5,10 @@ import { hasWritableDisk, type ScoredDnode } from './score.ts';
 export interface Handicap {
   /** A running dnode has no connection to it, or its host is starved. */
   readonly cause: 'link' | 'stall';
-  /** It is given no leadership in any phase, and gives up those that it has while `confirmed`. */
+  /**
+   * In every phase the dnode is given no leadership. While `confirmed`, it also gives up what it
+   * leads.
+   */
   readonly phase: 'suspected' | 'confirmed' | 'recovering';
   /** Words to follow the dnode's name. */
   readonly reason: string;
@@ -50,7 +53,10 @@ export function mayLead(dnode: BalanceDnode): boolean {
   return obstacleToLeading(dnode) === undefined;
 }
 
-/** Whether a leader that should resign may hand over to `successor`, if only as the lesser evil. */
+/**
+ * Whether a leader that should resign may hand over to `successor`. A successor with a handicap
+ * will do if the leader is worse off.
+ */
 export function maySucceed(successor: BalanceDnode, leader: BalanceDnode): boolean {
   const { handicap } = successor;
   if (!isEligible(successor)) return false;

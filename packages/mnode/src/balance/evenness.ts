@@ -8,8 +8,8 @@ export const TOLERATED_SKEW = 1.2;
 const OWN_FACTOR = 3;
 
 /**
- * How much more a database's skew counts beyond the tolerated one. Otherwise a peak of writes would
- * stay wherever relieving it leaves too few bytes behind, which harms nobody.
+ * The extra weight of a database's skew beyond the tolerated one. Without it, a peak of writes
+ * would stay wherever relieving it makes the bytes a little uneven, although that is harmless.
  */
 const PEAK_FACTOR = 12;
 
@@ -40,18 +40,25 @@ interface Holding {
 interface Tally {
   /** In the order of the members. */
   readonly holdings: readonly Holding[];
-  /** How much of a vnode's own weight counts in its cost. With a half, it is the plain sum of squares. */
+  /**
+   * The share of a vnode's own weight that counts in its cost. At 1/2, the cost is exactly the
+   * increase of the sum of squares.
+   */
   selfShare: number;
 }
 
 /**
  * Predicts whether a change makes a cluster more even. It holds the load of each spread database on
- * each dnode, and their sum, the pool.
+ * each dnode, and the sum of all those databases, the *pool*.
  *
- * A vnode's cost on a dnode is the skew that it meets there: that of its own database, and that of
- * the pool, which matters for databases with few vgroups. The costs are the increments of one sum of
- * squares over the whole cluster: of the skews, and of their peaks. Every accepted change lowers
- * that sum, so changes come to an end.
+ * For example, two equal dnodes have three and one of a database's four equal vgroups. The fair
+ * share of each is two, so their *skews* are 1.5 and 0.5. Moving one vgroup makes both 1, and
+ * lowers the sum of their squares from 2.5 to 2.
+ *
+ * The *cost* of a vnode on a dnode is what it adds to such a sum over the whole cluster. That sum
+ * has the skews of the vnode's database, their peaks beyond `TOLERATED_SKEW`, and the skews of the
+ * pool, which matter for databases with few vgroups. Every accepted change lowers the sum, so
+ * changes come to an end.
  */
 export class Evenness {
   readonly members: readonly Member[];
@@ -103,9 +110,9 @@ export class Evenness {
   }
 
   /**
-   * Notes how many vgroups a database has. A vnode weighs less on a large dnode, but that counts only
-   * as far as its database can cover all dnodes. Otherwise every database of one vgroup would want
-   * the largest.
+   * Notes how many vgroups a database has, which sets its `selfShare`. A vnode adds less skew on a
+   * large dnode, but that counts only as far as its database has enough vnodes to cover all dnodes.
+   * Otherwise every database with one vgroup would go to the largest dnode.
    */
   countVgroups(db: string, replica: number, vgroups: number): void {
     const coverage = (Math.max(0, vgroups - 1) * replica) / Math.max(1, this.members.length);
@@ -137,7 +144,7 @@ export class Evenness {
     }
   }
 
-  /** Returns a dnode's skew in one database, in the measure in which it is higher. */
+  /** Returns a dnode's skew in one database: the higher of those of its bytes and its writes. */
   skewOf(db: string, dnodeId: number): number {
     return this.#skewIn(this.#databases.get(db), dnodeId);
   }
@@ -167,8 +174,8 @@ export class Evenness {
   }
 
   /**
-   * Returns a quick test of whether `cheaperDnodes` may find any, which holds until the next change.
-   * It compares with a dnode that would be the emptiest and the largest in both measures.
+   * Returns a quick test that is false if `cheaperDnodes` would find none. It compares with an
+   * imaginary dnode that is both the emptiest and the largest, and is valid until the next change.
    */
   mayBeCheaper(db: string): (weight: Weight, source: number) => boolean {
     const own = this.#databases.get(db)!;
@@ -197,7 +204,7 @@ export class Evenness {
   /** Returns whether a shift evens out its own database, and not only the pool. */
   helpsOwn(db: string, { weight, source, target }: Shift): boolean {
     const own = this.#databases.get(db)!;
-    // With the database in the place of the pool, the cost depends on nothing else.
+    // Passing the database's holding as the pool's too leaves the other databases out of the cost.
     const costAlone = (dnodeId: number, held: 0 | 1): number => {
       const holding = this.#holdingIn(own, dnodeId)!;
       return this.#costAt(own, weight, holding, holding, held);
@@ -219,7 +226,7 @@ export class Evenness {
       threshold += this.#marginOf(weight, staying);
       this.apply(db, shift);
     }
-    // A gain in one measure must not buy a higher peak in the other.
+    // A gain in bytes must not be bought with a higher peak of writes, or the other way round.
     const raisesPeak =
       this.#worstAmong(own, shifts) > ownBefore + EPSILON &&
       this.#worstAmong(this.#pool, shifts) > poolBefore + EPSILON;
@@ -245,7 +252,8 @@ export class Evenness {
     const inPool = this.#pool.selfShare - held;
     let ownBytes = (own.bytes + inOwn * bytes) / own.fairBytes;
     let ownWrites = (own.writes + inOwn * writes) / own.fairWrites;
-    // A database that cannot cover all dnodes has peaks wherever it is.
+    // Peaks count only for a database that can cover all dnodes. A smaller one has them wherever it
+    // is.
     if (db.selfShare === FULL_SELF_SHARE) {
       ownBytes += PEAK_FACTOR * meanExcess(own.bytes - held * bytes, bytes, own.fairBytes);
       ownWrites += PEAK_FACTOR * meanExcess(own.writes - held * writes, writes, own.fairWrites);

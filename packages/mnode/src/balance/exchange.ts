@@ -7,13 +7,17 @@ import type { Purpose } from './space.ts';
 import { spreadGain } from './zones.ts';
 
 /**
- * Among the exchanges with at least such a share of the highest gain, the one that copies least is
- * taken. With few vgroups, one choice can cost a later copy, so each share is tried.
+ * Among the exchanges that have at least this share of the highest gain, the one that copies least
+ * is taken. With few vgroups, a cheap choice can force a further copy later, so each of these
+ * shares is tried.
  */
 const GAIN_SHARES = [0.5, 0.75, 1] as const;
 const FEW_VGROUPS = 32;
 
-/** Planning runs on the mnode's thread, so these bound the exchanges that it compares, and plays ahead. */
+/**
+ * Planning runs on the mnode's thread, so these limit the exchanges that it compares for one
+ * choice, and the exchanges that it simulates in a row.
+ */
 const ENOUGH_CHOICE = 16;
 export const LOOKAHEAD = 200;
 
@@ -37,8 +41,9 @@ export function mayMove(layout: Layout, piece: Piece, goal: MoveGoal, purpose: P
 }
 
 /**
- * Returns the best move off the busiest dnode that has one. `pieces` are those of one database that
- * may move. A swap costs two copies, so it is the last resort of a database that stays uneven.
+ * Returns the best move off the busiest dnode that has a worthwhile one. `pieces` are those of one
+ * database that may move. A swap costs two copies, so it is tried only if no move helps and the
+ * database is still uneven.
  */
 export function nextExchange<P extends Piece>(
   layout: Layout,
@@ -61,7 +66,10 @@ export function nextExchange<P extends Piece>(
   return bestOf(layout, db, swapsOff(pieces, busiest), gainShare);
 }
 
-/** Returns the moves that take the pieces to rest with the least copying. It changes nothing. */
+/**
+ * Returns the moves after which no exchange helps any more (the pieces are *at rest*), chosen for
+ * the lowest skew and then the least copying. It changes nothing.
+ */
 export function movesToRest<P extends Piece>(layout: Layout, pieces: readonly P[]): PieceMove<P>[] {
   if (nextExchange(layout, pieces).length === 0) return [];
   const gainShares = pieces.length <= FEW_VGROUPS ? GAIN_SHARES : [GAIN_SHARES[0]];
@@ -106,7 +114,8 @@ export function directMoves<P extends Piece>(
   piece: P,
   replicas: readonly number[],
 ): PieceMove<P>[] {
-  // In this order, a replica that stays in its zone is paired with its target there.
+  // Both lists are sorted by zone, so that a replica that stays in its zone is paired with the
+  // target in that zone.
   const byZone = (a: number, b: number): number => zoneOf(a).localeCompare(zoneOf(b));
   const sources = piece.replicas.filter((id) => !replicas.includes(id)).sort(byZone);
   const targets = replicas.filter((id) => !piece.replicas.includes(id)).sort(byZone);
@@ -136,7 +145,8 @@ function* movesOff<P extends Piece>(
 
 function* swapsOff<P extends Piece>(pieces: readonly P[], source: number): Generator<Exchange<P>> {
   const own = pieces.filter(({ replicas }) => replicas.includes(source));
-  // With more vnodes than this, single moves are fine enough, and pairs too many to try.
+  // With more vnodes than this, single moves balance finely enough, and there are too many pairs to
+  // try.
   if (own.length > ENOUGH_CHOICE) return;
   for (const other of pieces.filter(({ replicas }) => !replicas.includes(source))) {
     for (const target of other.replicas) {

@@ -1,4 +1,4 @@
-/** Pure prediction of the splits and moves that take one database to rest. */
+/** Pure prediction of the splits and moves after which one database needs no further change. */
 import { chooseReplicas } from '../allocate/replicas.ts';
 import { TOLERATED_SKEW } from './evenness.ts';
 import { movesToRest, nextExchange, reasonFor } from './exchange.ts';
@@ -12,7 +12,9 @@ import { scaled, shareOf, totalOf } from './weights.ts';
 /** Splits cannot be undone, so more of them must lower the skew by this share. */
 const LEAST_IMPROVEMENT = 0.05;
 
-/** Each further attempt has this share of vgroups more, which bounds the search in a large cluster. */
+/**
+ * Each further attempt adds this share of the vgroups, which bounds the search in a large cluster.
+ */
 const SEARCH_STEP = 0.125;
 
 /** Moves 1/`parts` of the load that a vgroup has at that point to a new vgroup on `replicas`. */
@@ -35,7 +37,7 @@ export interface Forecast {
   readonly moves: readonly PlannedMove[];
   /** The skew of the busiest dnode afterwards. */
   readonly skew: number;
-  /** False if more moves will follow than one forecast looks ahead. */
+  /** False if more moves will follow than one forecast simulates. */
   readonly isAtRest: boolean;
   readonly blocked?: BlockedSplit | undefined;
 }
@@ -95,8 +97,9 @@ export function forecast(layout: Layout, db: BalanceDatabase, rule: SplitRule): 
 }
 
 /**
- * Tries `wanted` splits, and then half as many for as long as space is the obstacle. So four equal
- * parts become two, which can be halved later. The shortage is that of the last attempt that failed.
+ * Tries `wanted` splits, and halves that number for as long as disk space is the obstacle. So a
+ * split into four parts becomes one into two, which can be halved later. The returned shortage is
+ * that of the last attempt that failed.
  */
 function mostThatFit(wanted: number, maxSkew: number, attempt: (more: number) => Attempt): Attempt {
   let lastShortage: BlockedSplit | undefined;
@@ -146,7 +149,10 @@ function splitsForCores(
   return sumOf(parts.map((count) => Math.max(0, count - 1)));
 }
 
-/** Never skips a multiple of the dnode count, where equal vgroups are even. */
+/**
+ * Returns the next number of vgroups to try. It never skips a multiple of the number of dnodes, at
+ * which equal vgroups can be spread evenly.
+ */
 function nextTotal(total: number, dnodes: number): number {
   const step = Math.max(1, Math.floor(total * SEARCH_STEP));
   return total + Math.min(step, Math.max(1, dnodes) - (total % Math.max(1, dnodes)));
@@ -181,7 +187,7 @@ interface SplitPiece extends Piece {
   readonly parts: number;
 }
 
-/** Plays the splits and then all worthwhile moves in `fork`. */
+/** Simulates the splits and then all worthwhile moves in `fork`. */
 function trySplits(
   fork: Layout,
   db: BalanceDatabase,
@@ -221,7 +227,7 @@ function outcomeOf(
   { kept, added }: { readonly kept: VgroupPiece[]; readonly added: SplitPiece[] },
   reason: string,
 ): Forecast {
-  // A new vgroup that "moves" is only created elsewhere, so those are tried first.
+  // The new vgroups are moved first, because that costs no copy: they are just created elsewhere.
   for (const move of movesToRest(fork, added)) fork.apply(move.piece, move);
   const afterSplits = fork.evenness.fork(db.name);
   const movable = [...added, ...kept.filter((piece) => fork.isWhole(piece))];

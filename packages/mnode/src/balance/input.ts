@@ -12,7 +12,10 @@ export interface VgroupLoad {
   readonly bytes: number;
   /** The space that a copy needs: all files and the WAL, also of tables that a split has moved. */
   readonly copyBytes: number;
-  /** An average over more time, the more a copy costs. */
+  /**
+   * Averaged over a time that grows with the vgroups' size, so that a short burst causes no
+   * expensive copy.
+   */
   readonly rowsPerSecond: number;
 }
 

@@ -10,7 +10,7 @@ import type { Rewrites } from './split-space.ts';
 import { scaleFor, type Scale, type Weight } from './weights.ts';
 import { zonesAmong, type ZoneOf } from './zones.ts';
 
-/** A vgroup, or a planned one, at its projected place. */
+/** A *piece* is a vgroup, or one that a split will create, at its projected place. */
 export interface Piece {
   readonly db: BalanceDatabase;
   readonly weight: Weight;
@@ -111,7 +111,10 @@ export class Layout {
     return dnode !== undefined && dnode.isOnline && !dnode.isDrained && !dnode.isDropping;
   }
 
-  /** A vgroup that lacks a replica, or is about to for maintenance, is not burdened with a copy. */
+  /**
+   * Whether a vgroup has a leader and all its replicas, on dnodes that are in service. Others are
+   * not burdened with an optional copy.
+   */
   isWhole({ db, vgroup, replicas }: VgroupPiece): boolean {
     if (vgroup.leader === undefined || replicas.length !== db.replica) return false;
     return replicas.every((id) => this.isInService(id));

@@ -44,8 +44,9 @@ export function planSpreadLeaders(layout: Layout, vgroups: readonly LedVgroup[])
 }
 
 /**
- * An idle dnode may have no replica of what a busy one leads. Leadership then passes through other
- * dnodes. That search is costly, so it is made for the busiest dnode only.
+ * Returns the best transfers for one database. An idle dnode may have no replica of any vgroup that
+ * a busy one leads. A chain then helps: A hands one vgroup to B, and B hands another to the idle C.
+ * That search is costly, so it is made for the busiest dnode only.
  */
 function nextChain(evenness: Evenness, db: string, led: readonly Led[]): Chain {
   const ledBy = new Map<number, Led[]>(evenness.members.map(({ id }) => [id, []]));
@@ -62,7 +63,8 @@ function nextChain(evenness: Evenness, db: string, led: readonly Led[]): Chain {
           isReturn: target === preferredLeader,
         })),
     );
-    // Ties go to the first, so that leaders return to their dnodes after a restart.
+    // Transfers to the preferred leader come first and so win ties. Leaders thus return to their
+    // dnodes after a restart.
     links.sort((a, b) => Number(b.isReturn) - Number(a.isReturn));
     return links.map((link) => [...chain, link]);
   };

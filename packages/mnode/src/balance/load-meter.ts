@@ -10,7 +10,10 @@ const RECENT_MS = 30_000;
 /** After a split, the old rate counts as a measurement of this length. */
 const INHERITED_MS = 2000;
 
-/** The rate to plan with is averaged for longer, by a second per MiB of a vgroup, up to six hours. */
+/**
+ * The rate that plans use is averaged for longer: by one more second per MiB of the database's mean
+ * vgroup, up to six hours.
+ */
 const LASTING_MS_PER_BYTE = 1000 / 2 ** 20;
 const LASTING_MAX_MS = 6 * 3_600_000;
 
@@ -18,14 +21,17 @@ const LASTING_MAX_MS = 6 * 3_600_000;
 const SUSTAINED_PERIODS = 4;
 const PERIOD_MS = 15_000;
 
-/** The size of a row in files, until a database has flushed enough rows to tell. */
+/** The assumed size of a row in files, until a database has flushed `TELLING_ROWS` rows. */
 const USUAL_ROW_BYTES = 16;
 const TELLING_ROWS = 1000;
 
 /** Samples for which reports may still have the size from before a compaction. */
 const STALE_SAMPLES = 3;
 
-/** Samples within which a vnode has measured the tables that a split has moved, and reported that. */
+/**
+ * The number of samples after a split for which reported sizes are ignored, since the vnode needs
+ * time to measure the tables that have moved.
+ */
 const SPLIT_SAMPLES = 10;
 
 /** A part of a vgroup's load. */
@@ -38,7 +44,10 @@ export interface LoadShares {
 export interface Measured extends VgroupLoad {
   readonly fileBytes: number;
   readonly recentRowsPerSecond: number;
-  /** False while its files have the rows of other tables too, and nothing tells how many. */
+  /**
+   * False while the reported size includes rows of moved or removed tables, and there is no
+   * estimate of the size without them.
+   */
   readonly isSizeKnown: boolean;
 }
 
@@ -165,7 +174,8 @@ export class LoadMeter {
   #measureSizes({ vgroups }: DbState, reports: readonly (VnodeReport | undefined)[]): void {
     const rowBytes = rowBytesIn(reports.filter((report) => report !== undefined));
     const perTable = new Map<number, number | undefined>();
-    // The newest comes first, because it tells the size of the vgroup that it was split from.
+    // The newest vgroup comes first, because its bytes per table serve as the estimate for the
+    // vgroup that it was split from.
     for (let i = vgroups.length - 1; i >= 0; i--) {
       const { vgId, tables, marks } = vgroups[i]!;
       const sample = this.#samples.get(vgroups[i]!)!;
@@ -216,11 +226,15 @@ function firstSample({ tables, marks }: VgroupState): Sample {
   };
 }
 
-/** The first sample of one side of a split. Without `shares`, as under a new leader, tables are counted. */
+/**
+ * The first sample of one side of a split. Without `shares`, as under a new leader, the load is
+ * divided by the number of tables.
+ */
 function partOf(origin: Sample, vgroup: VgroupState, shares: LoadShares | undefined): Sample {
   const tableShare = vgroup.tables / Math.max(1, origin.tables);
   const { byteShare = tableShare, writeShare = tableShare } = shares ?? {};
-  // The vnode stops counting the moving tables shortly before the catalog does.
+  // The vnode stops counting the moving tables shortly before the catalog moves them, so
+  // `origin.bytes` may already lack them.
   const bytes = byteShare * Math.max(origin.bytes, origin.split?.wholeBytes ?? 0);
   const isSizeKnown = origin.bytesPerTable !== undefined;
   return {
@@ -253,7 +267,10 @@ function rowsBetween(
   return rows < 0 ? undefined : rows;
 }
 
-/** Unflushed rows may be narrower than those in files, but a flush does not make them larger. */
+/**
+ * Estimates a vgroup's size once all is flushed. Unflushed rows count at the usual size of a row in
+ * files, but at most with their size in memory.
+ */
 function sizeOf({ storage, space, usage }: VnodeReport, rowBytes: number): number {
   const unflushed =
     usage === undefined ? 0 : Math.min(usage.memoryRows * rowBytes, usage.memoryBytes);

@@ -148,9 +148,9 @@ export class MoveDriver {
   }
 
   /**
-   * Closes the vnode that a move has replaced to new reads, and returns whether it must stay for
-   * those that run, which have `splitGrace`. A query that has returned rows cannot continue on
-   * another replica once a write has changed them.
+   * Closes the vnode that a move has replaced to new reads. Returns whether it must stay for
+   * running reads, which get `splitGrace` to finish. They cannot fail over: a query that has
+   * returned rows cannot continue on another replica once a write has changed those.
    */
   async #retireSource(vgId: VgId, { move, members }: MovingVgroup): Promise<boolean> {
     const { clock, commands, config } = this.#context;

@@ -86,7 +86,7 @@ export class Outlook {
     const { layout } = this.#draft;
     const fork = layout.fork(layout.database(db.name));
     if (fork.evenness.worstSkew(db.name) <= TOLERATED_SKEW) return 'even';
-    // Its moves lie beyond those that one plan looks ahead.
+    // It needs moves, but they lie beyond those that one plan simulates.
     if (isImprovable(layout, layout.database(db.name))) return `waiting: ${pause}`;
     const byRollup = db.vgroups.map(({ vgId }) => rollupAgainstSplit(db, vgId)).find(Boolean);
     return `uneven: ${this.#whyNotOrdered(db) ?? byRollup ?? whyNothingHelps(fork, db.name)}`;
@@ -99,7 +99,8 @@ export class Outlook {
     const rule = scheduler.automaticRule(layout, db);
     const result =
       rule === NO_SPLITS ? undefined : forecast(layout, layout.database(db.name), rule);
-    // The status of an uneven database gives its own reason for what is held back.
+    // Held-back splits are reported here only for an even database. For an uneven one, `statusOf`
+    // gives the reason.
     const isEven = layout.evenness.worstSkew(db.name) <= TOLERATED_SKEW;
     const blocked = result?.blocked ?? (isEven ? scheduler.heldBack(layout, db) : undefined);
     this.#blockedSplits.set(db.name, blocked);

@@ -19,7 +19,10 @@ import { SplitScheduler } from './split-scheduler.ts';
 /** Status intervals for which a member's vnode must be missing before it counts as lost. */
 const LOST_INTERVALS = 5;
 
-/** Hosts are often added together. Data waits for all, so that none of it has to move twice. */
+/**
+ * Hosts are often added together. So moves pause for this long after a dnode has come online, and
+ * for at most `AWAITED_JOIN_MS` while one is about to join. Data then need not move twice.
+ */
 const AFTER_JOIN_MS = 3000;
 const AWAITED_JOIN_MS = 30_000;
 

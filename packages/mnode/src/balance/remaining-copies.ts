@@ -104,7 +104,8 @@ export function repairText(copies: Copies, dnodeId: number): string {
 function stateOfCopy(copies: Copies, dnodeId: number): CopyState {
   const { move, verifications } = copies;
   const verification = verifications?.get(dnodeId);
-  // The target has received all that it has during this move, and the transfer checked it.
+  // The target needs no verification: it has received all its files during this move, and the
+  // transfer checked them.
   const isRead = dnodeId === move.target || verification?.isComplete === true;
   const canVerify = verifications !== undefined;
   const damaged = verification?.damaged ?? copies.vnode(dnodeId)?.damaged;

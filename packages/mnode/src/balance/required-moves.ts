@@ -40,7 +40,7 @@ function leaveDropping(draft: Draft, piece: VgroupPiece): void {
   const source = replicas.find((id) => layout.dnode(id)?.isDropping !== false);
   if (source === undefined) return;
   const reason = `dnode ${source} is being dropped`;
-  // A dead replica is of no use, so it does not wait for a dnode that could replace it.
+  // A dead replica is of no use, so it is removed even if no dnode can take its place.
   const isDead = replicas.length > 1 && layout.dnode(source)?.isOnline !== true;
   const isIrreplaceable = isDead && targetsOfCopy(layout, piece, source).length === 0;
   if (replicas.length > db.replica || isIrreplaceable)
@@ -112,7 +112,8 @@ function copy(
     draft.block(piece, { source, reason, obstacle });
     return;
   }
-  // If all these are busy, the copy waits, because one elsewhere would have to move again.
+  // If all these targets are busy, the copy waits: a copy to any other dnode would have to move
+  // again.
   const target = targets.find((id) => draft.hasTurnFor([id]));
   if (target !== undefined) draft.begin(piece, { source, target }, reason);
 }

@@ -2,7 +2,10 @@
 import type { BalanceDnode } from './eligibility.ts';
 import { capacityOf } from './space.ts';
 
-/** A dnode's share follows its cores, until that would fill this much of its disks. */
+/**
+ * A dnode's share is proportional to its cores, but is capped where it would fill this much of its
+ * disks.
+ */
 const DISK_BOUND_SHARE = 0.5;
 
 /** A dnode that has a share. */

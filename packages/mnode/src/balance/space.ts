@@ -4,7 +4,10 @@ import { mayTakeVnode, type BalanceDnode } from './eligibility.ts';
 import type { Copy } from './input.ts';
 import { hasDiskSpace, isShortOfSpace, minimalFreeBytesOf } from './score.ts';
 
-/** A dnode sheds vnodes beyond this share of its disk. The gap to `balance` keeps them from returning. */
+/**
+ * A dnode sheds vnodes beyond this share of its disk. It is above `LIMITS.balance`, so that
+ * balancing does not move them back.
+ */
 const FULL_SHARE = 0.85;
 
 /**
@@ -27,8 +30,8 @@ const LIMITS = {
 export type Purpose = keyof typeof LIMITS;
 
 /**
- * Where all disks are past a limit, as when dnodes share a laptop, copies may still take this share
- * of what the emptiest has left.
+ * If all disks are past a limit, as when dnodes share a laptop, copies may still take this share of
+ * the emptiest disk's free space.
  */
 const SMALL_COPY_SHARE = 0.02;
 
@@ -110,12 +113,14 @@ export function capacityOf(dnode: BalanceDnode): number {
 }
 
 function roomOn(dnode: BalanceDnode, disk: Disk, limit: number): number {
-  // The receiver stops at its own floor, so no plan may count on more.
+  // The receiver refuses a copy below its own `copyFloor`, so no plan may count on that space.
   const floor = Math.max(minimalFreeBytesOf(dnode, disk), disk.account?.copyFloor ?? 0);
   return disk.freeBytes - Math.max(floor, Math.round((1 - limit) * disk.totalBytes));
 }
 
-/** A compaction or a query gives this back, so it is no reason to move a vnode. */
+/**
+ * The space that running compactions and queries will free again. It is no reason to move a vnode.
+ */
 function borrowedOn({ account }: Disk): number {
   if (account === undefined) return 0;
   return account.use.inProgress + account.use.replaced + account.use.temporary;

@@ -13,13 +13,16 @@ export const SMALL_TEXT = `it is below ${LARGE_BYTES / MIB} MiB, and has not tak
 const BYTES_PER_ENGINE = 256 * MIB;
 const ROWS_PER_SECOND_PER_ENGINE = 50_000;
 
-/** Beyond this many vgroups, each must have a quarter of what an engine thread pays off for. */
+/**
+ * A database gets more than `FEW_VGROUPS` only if each has at least a quarter of the load that
+ * justifies an engine thread.
+ */
 const FEW_VGROUPS = 16;
 const VGROUPS_PER_ENGINE_LOAD = 4;
 
-/** One side of a split has this many times the other's load per table if a few tables carry it. */
+/** A side of a split is lopsided if it has over this many times the other side's load per table. */
 const LOPSIDED_RATIO = 4;
-/** Up to this ratio of their whole loads, the sides are even, however many tables each has. */
+/** A side is not lopsided if its whole load is at most this many times the other's. */
 const DIVIDED_RATIO = 1.3;
 
 export function isLarge({ bytes, sustainedRate }: Demand): boolean {
@@ -42,8 +45,8 @@ export function vgroupRange(
 }
 
 /**
- * Returns the vgroups whose last split has not divided their load. A few tables carry it, so
- * another split would only take more idle ones from them.
+ * Returns the vgroups whose last split has not divided their load. A few tables carry that load, so
+ * another split would only move more idle tables away.
  */
 export function lopsidedVgroups(
   vgroups: readonly Pick<VgroupState, 'vgId' | 'marks'>[],

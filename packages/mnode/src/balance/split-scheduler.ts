@@ -16,7 +16,10 @@ import { SMALL_TEXT, isLarge, lopsidedVgroups, vgroupRange } from './split-rule.
 const REVIEW_MS = 10_000;
 /** After splits, the new vgroups' own write rates are measured for this long. */
 const AFTER_SPLITS_MS = 30_000;
-/** Each attempt copies a vgroup, and a job that was killed must not be back at once. */
+/**
+ * The pause after a failed or killed split. It is long, because each attempt copies a vgroup, and a
+ * job that an operator has killed must not restart at once.
+ */
 const AFTER_FAILURE_MS = 600_000;
 
 /** `balance database` does not split beyond this many vgroups per dnode. */

@@ -13,12 +13,15 @@ import {
 import type { BalanceDatabase } from './input.ts';
 import type { Layout, VgroupPiece } from './layout.ts';
 
-/** How often the databases react to each other's moves in one look ahead. */
+/** The rounds of a simulation in which the databases react to each other's moves. */
 const ROUNDS = 6;
 
 type VgroupMove = PieceMove<VgroupPiece>;
 
-/** Begins those of the moves towards the common resting place that also help on their own. */
+/**
+ * Simulates where all vnodes should end up, and begins those of the moves there that already help
+ * on their own.
+ */
 export function planSpread(draft: Draft): void {
   const { layout } = draft;
   const { databases } = layout.input;
@@ -42,7 +45,8 @@ export function planSpread(draft: Draft): void {
     const best = bestOf(db);
     // The halves of a swap help only together.
     const isWantedSwap = best.length > 1 && moves.some(({ piece }) => piece.db === db);
-    // What the look ahead relies on may be paused for long, and something must go on meanwhile.
+    // The simulated moves may depend on a database that stays paused for long. If nothing else is
+    // moving, the best single exchange is made, so that balancing goes on.
     const isLastResort = best.length > 0 && underway.size + splitting.length === 0;
     if (!isWantedSwap && !isLastResort) continue;
     beginTogether(draft, best);
@@ -51,9 +55,9 @@ export function planSpread(draft: Draft): void {
 }
 
 /**
- * Plays all databases ahead in turns, since each one's moves change what is best for the others.
- * Returns the moves that lead to the final places directly, first those that even out their own
- * database. The `splitting` ones are assumed to end up even. It changes nothing.
+ * Simulates the moves of all databases in turns, since each one's moves change what is best for the
+ * others. Returns the moves that lead directly to the final places, beginning with those that even
+ * out their own database. The `splitting` ones are assumed to end up even. It changes nothing.
  */
 export function movesToCommonRest(
   layout: Layout,

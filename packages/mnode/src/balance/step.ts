@@ -139,7 +139,8 @@ function keepMajority(vgroup: MovingVgroup): Step | undefined {
     isLostForGood(vgroup, id) ||
     vgroup.isRepairDue?.(id) === true ||
     (staying.length > wanted && isAbsent(vgroup.vnode(id)));
-  // The new replica takes that one's place. If the source must still go, the planner moves it again.
+  // Remove such a replica instead of the source; the new replica takes its place. If the source
+  // must still go, the planner starts another move.
   const dispensable = missing.find(isDispensable);
   if (dispensable !== undefined) return removal(dispensable);
   const why = `without dnode ${move.source} there would be no majority while dnode ${missing[0]} is not in sync: bring that replica back, or drop its dnode`;

@@ -9,12 +9,15 @@ export interface Weight {
 }
 
 /**
- * Added to each database, and divided by tables. So a database without many rows is spread by its
- * tables, and its first rows move nothing.
+ * Bytes that are added to each database, and divided among its vgroups by their tables. A nearly
+ * empty database is thus spread by its tables, and its first rows cause no moves.
  */
 const ASSUMED_BYTES = 2 * 2 ** 20;
 
-/** Added to the cluster, and divided by size, so that a trickle of writes moves nothing. */
+/**
+ * A write rate that is added to the cluster, and divided among its vgroups by their size, so that a
+ * trickle of writes causes no moves.
+ */
 const ASSUMED_ROWS_PER_SECOND = 300;
 
 /** Returns the weights of one database's vgroups. */

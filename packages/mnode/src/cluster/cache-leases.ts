@@ -6,9 +6,12 @@ import type { Sdb } from '../sdb/sdb.ts';
 const MARGIN_MS = 500;
 
 /**
- * Tracks until when each dnode may use its cached names without hearing from the mnode leader.
- * Every lease ends within `CACHE_LEASE_MS` of a moment at which its grantor had Raft's lease. That
- * tells a new leader when those of its predecessors end. Times are in monotonic ms.
+ * Tracks until when each dnode may use its cached names for writes without hearing from the mnode
+ * leader. Times are in monotonic ms.
+ *
+ * Every lease ends within `CACHE_LEASE_MS` of a moment at which its grantor held Raft's lease. So a
+ * new leader, which does not know the leases that its predecessors granted, knows that they all end
+ * within `CACHE_LEASE_MS` of its election.
  */
 export class CacheLeases {
   readonly #sdb: Pick<Sdb, 'hasLease'>;
@@ -31,12 +34,18 @@ export class CacheLeases {
     this.#unknownEnd = this.#clock.monotonic() + CACHE_LEASE_MS;
   }
 
-  /** False after a long pause of this process, in which another leader may have renamed tables. */
+  /**
+   * Whether this mnode's own lease is valid. It is not after a long pause of this process, in which
+   * another leader may have renamed tables.
+   */
   hasOwn(): boolean {
     return this.#clock.monotonic() < this.#ownEnd || this.#renewOwn() > 0;
   }
 
-  /** Returns the length of a new lease, which must be sent with all changes so far. */
+  /**
+   * Returns the length of a new lease. The response that carries it must also have all changes so
+   * far.
+   */
   grant(dnodeId: number | undefined): number {
     const leaseMs = this.#renewOwn();
     if (dnodeId === undefined) this.#unknownEnd = Math.max(this.#unknownEnd, this.#ownEnd);

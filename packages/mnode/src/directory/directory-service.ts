@@ -15,9 +15,9 @@ import { listTables } from './list-tables.ts';
 
 /** The tables that one call of `neighbours` considers. */
 const NEIGHBOURS = 128;
-/** The hashes in a page, on average at most. */
+/** A page covers a range of hashes that is narrow enough to have at most this many on average. */
 const PAGE_HASHES = 8192;
-/** Beyond this many assigned values in a vgroup, a tag that is set matches any value. */
+/** Once a vgroup has this many assigned values, setting a tag adds `ANY_VALUE` for it instead. */
 const MAX_ASSIGNED = 65_536;
 const HASH_RANGE = 2 ** 32;
 
@@ -27,7 +27,8 @@ export function directoryService(context: Context): DirectoryService {
     async neighbours({ db: dbName, name, schemaUid }) {
       const db = stateOf(context).dbs.get(dbName);
       if (db === undefined) return [];
-      // A lookup of their tables would first wait for the vnode.
+      // Leave out the vgroups that may lack table changes: a lookup of their tables would have to
+      // wait for the vnode.
       const behind = db.vgroups.filter((vgroup) => context.sender.mayLackChanges(vgroup));
       const found: { name: string; uid: number; vgId: VgId }[] = [];
       const named = db.tables.findText(name);
@@ -105,7 +106,7 @@ async function assignTags(
     if (assigned.has(exact) || assigned.has(any)) continue;
     added.add(assigned.size + added.size < MAX_ASSIGNED ? exact : any);
   }
-  // An earlier call may have proposed them, and still wait for the commit.
+  // If all values are known, an earlier call may have proposed them, so wait for its commit.
   if (added.size === 0) await sdb.settled();
   else await sdb.propose([{ kind: 'assignTagValues', vgId, hashes: Uint32Array.from(added) }]);
 }

@@ -1,4 +1,4 @@
-/** Serves `listTables`, at the cost of the tables that it returns. */
+/** Serves `listTables`, in time proportional to the tables that it returns. */
 import { exactText, isStateTableName, runInSlices } from '@tdnode/common';
 import type { ListedTable, TableQuery } from '@tdnode/contracts';
 import { OWN_SCHEMA } from '../pages/table-groups.ts';

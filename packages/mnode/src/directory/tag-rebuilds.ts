@@ -20,7 +20,7 @@ const RETRY_MS = 10_000;
 /** How long a rebuild waits for the followers, before it leaves them until the next attempt. */
 const FOLLOWER_WAIT_MS = 2000;
 const FOLLOWER_POLL_MS = 50;
-/** A smaller set is not worth a search for the values of dropped tables. */
+/** A smaller set is not rebuilt just to remove the values of dropped tables. */
 const MIN_OUTDATED = 4096;
 
 /** Spaces out the readings of one vgroup. It ends early if the vgroup is split, or loses its set. */
@@ -90,7 +90,7 @@ export class TagRebuilds {
     try {
       isRead = await this.#rebuild(place);
     } catch (error) {
-      // Selects only ask more vgroups until the next attempt.
+      // The failure is harmless: until the next attempt, selects ask more vgroups than they need.
       logger.debug('MND', () => `vgId:${vgroup.vgId} lists no tags: ${errorMessageOf(error)}`);
     }
     const until = clock.monotonic() + (isRead ? REPEAT_MS : RETRY_MS);
@@ -104,7 +104,8 @@ export class TagRebuilds {
     const { vgroup } = place;
     const { vgId, changes } = vgroup;
     const { lastSplit } = vgroup.marks;
-    // A vgroup that takes no changes would otherwise collect a guard from each attempt.
+    // Go on only if the vgroup has applied its queue. Otherwise each attempt would add another
+    // guard to the queue of a vgroup that is stuck.
     if ((await sender.catchUp([vgroup])).length > 0) return false;
     if (sdb.state.vgroups.find(vgId)?.vgroup !== vgroup) return false;
     const coversFrom = lastChangeOf(vgroup) + 1;
@@ -120,7 +121,8 @@ export class TagRebuilds {
       vgroup.changes === changes &&
       sender.historyOf(vgroup) === history;
     if (!isUnchanged || found.coversFrom !== coversFrom) return false;
-    // Otherwise the queue cannot tell which tables the vnode has yet to get.
+    // The tables that the vnode has yet to get are taken from the queue, so its position must lie
+    // within the queue.
     if (found.lastChange < changes.trimmed || found.lastChange > lastChangeOf(vgroup)) return false;
     const values = new HashSet(found.hashes);
     for (const payload of changes.payloads.slice(found.lastChange - changes.trimmed))
@@ -145,7 +147,10 @@ export class TagRebuilds {
   }
 }
 
-/** Returns false for a change that does not say which tags its values belong to. */
+/**
+ * Adds the tag values of the tables that a change creates. Returns false if the change does not say
+ * which tags they belong to.
+ */
 function addValues(values: HashSet, change: Change): boolean {
   if (change.kind !== 'createTables') return true;
   if (change.layout === undefined) return EncodedTables.of(change.tables).maxTags === 0;

@@ -71,7 +71,8 @@ function loggedForm(context: Context, entry: Dropped, record: CarrierRecord): Sd
   const state = stateOf(context);
   const level = levelInForce(state);
   if (level >= Level.carrierRecords) return [record];
-  // The sdb would refuse it too, but only after the work, which is repeated every second.
+  // Refuse early. The sdb would refuse the batch too, but only after it has been built, and this is
+  // retried every second.
   const { pages } = state.droppedContents.get(entry.id)!.tables.freeze();
   const leastBytes = pages.reduce(
     (sum, { rows, usedBytes }) => sum + usedBytes + rows * LEAST_ROW_BYTES,

@@ -65,7 +65,8 @@ export class Cleanup {
     const storedStart = splitGraceStart(marks);
     // A start in the future comes from a clock that was wrong.
     const start = Math.min(storedStart ?? Infinity, progress.seenAt);
-    // More parts may follow, and one rewrite after the last serves them all.
+    // Moved tables stay while the database is being split, so that one rewrite after the last split
+    // removes them all.
     const isSplitting = context.cluster.planner.splits.isRunning(place.db);
     const storesStart = levelInForce(stateOf(context)) >= Level.splitTimes;
     const hasPassed = !isSplitting && now - start >= this.#graceOf(place);

@@ -56,7 +56,8 @@ export async function purgeChange(
   const { undoable } = findOwnUndoable(context, id, user);
   const only = (all: readonly Undoable[]): Undoable[] => all.filter((one) => one === undoable);
   const rows = await purgeChanges(context, 'it was requested', only);
-  // Afterwards, because a `drop tables` that still runs stops once its change is gone.
+  // The tables are purged after the change, because a `drop tables` that is still running stops
+  // once its change is gone.
   if (undoable.effect.kind === 'tables')
     await purgeWhere(context, 'it was requested', { accepts: ({ undoId }) => undoId === id });
   return { kind: 'affected', rows };
@@ -121,9 +122,10 @@ export async function purgeWhere(
 }
 
 /**
- * Purges the entries. Their vgroups are marked for compaction, unless the purge is only due to
- * `dropGrace`: vnodes then rewrite the files in which it is worth it. Those of earlier releases do
- * not, so they are asked if the tables number a quarter of the database's.
+ * Purges the entries, and marks their vgroups for compaction. A purge that is only due to
+ * `dropGrace` needs no mark, since vnodes rewrite files by themselves where that is worthwhile.
+ * Vnodes of earlier releases do not, so they get one if the purged tables number at least a quarter
+ * of the database's.
  */
 async function purge(
   context: Context,
@@ -169,7 +171,7 @@ async function purge(
   if (db !== undefined) await removeHiddenVgroups(context, db);
 }
 
-/** The undo of a `drop tables` must know that it is incomplete. */
+/** Counts the purged tables in their `drop tables` change, so that its undo can report them. */
 function purgeCounts(db: DbState, entries: readonly Dropped[]): SdbRecord[] {
   return [...db.undoables.values()].flatMap((change): SdbRecord[] => {
     if (change.effect.kind !== 'tables') return [];

@@ -86,14 +86,18 @@ async function replaceSuccessors(context: Context, request: Replacement): Promis
   try {
     await dropFound(context, () => sealedSuccessors(context, change, request), { merge });
   } finally {
-    // Nothing was replaced, and the senders need not wait for the end of the lease.
+    // If the seal is still there, nothing was replaced. Release it, so that writes need not wait
+    // for its lease to end.
     if (leasedSealId(context, place.vgroup) === request.sealId) await releaseSeal(context, place);
   }
   context.cluster.wake();
   return newNamesOf(undrops);
 }
 
-/** All successors, if none can have got a row since the seal, and all predecessors can return. Otherwise none. */
+/**
+ * Returns all the successors if they have stayed sealed, so that none has new rows, and all
+ * predecessors can return. Otherwise returns none.
+ */
 function sealedSuccessors(context: Context, change: Undoable, request: Replacement): TableMeta[] {
   const place = placeOf(context, request.db, request.vgId);
   if (place === undefined || leasedSealId(context, place.vgroup) !== request.sealId) return [];
@@ -110,7 +114,10 @@ function sealedSuccessors(context: Context, change: Undoable, request: Replaceme
   return successors.length === request.pairs.length ? successors : [];
 }
 
-/** A pipe may not have read their rows yet, and a later change may have their earlier values. */
+/**
+ * Whether the merged successors must be kept as dropped tables: a pipe may not have read their rows
+ * yet, or a later change may hold earlier values of them.
+ */
 function areSuccessorsNeeded(db: DbState, change: Undoable, { pairs }: Replacement): boolean {
   const { stableUid } = db.dropped.get(pairs[0]!.uid)!;
   const isLater = (other: Undoable): boolean =>

@@ -7,7 +7,7 @@ import { undropRemovalRecords } from '../pipes/removals.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import type { Undropped } from '../sdb/dropped.ts';
 
-/** A commit is applied without a pause. */
+/** Limits the tables per commit, since a commit is applied without yielding. */
 const UNDROPS_PER_STEP = 500;
 
 /** The next tables of a change that can return. The other fields are complete only if there are none. */

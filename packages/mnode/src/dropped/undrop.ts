@@ -126,7 +126,7 @@ async function bringBack(context: Context, find: FindDropped, returning: Returni
   cluster.wake();
 }
 
-/** A dropped table is another object each time that it is read. */
+/** Dropped tables are compared by id and time, because each read decodes a new object. */
 function isSameDrop(one: Dropped, other: Dropped): boolean {
   if (one.what !== 'table') return one === other;
   return one.id === other.id && one.droppedAt === other.droppedAt;

@@ -6,9 +6,15 @@
  */
 import type { OldestRows } from '@tdnode/contracts';
 
-/** A removal ends this far below the limit, so that removals are few and each rewrite is worthwhile. */
+/**
+ * A removal shrinks the database to this fraction of its limit, so that removals are rare and each
+ * rewrite frees enough to be worthwhile.
+ */
 const GOAL_SHARE = 0.95;
-/** The newest rows keep this part of the limit, even if rollups and table definitions take all the rest. */
+/**
+ * A cut always leaves rows of at least this fraction of the limit, even if rollups and table
+ * definitions fill the rest and the database stays too large.
+ */
 const NEWEST_SHARE = 1 / 4;
 
 export interface Cut {
@@ -23,7 +29,10 @@ export function excessOf(sizeBytes: number, maxSize: number): number {
   return sizeBytes > maxSize ? sizeBytes - maxSize * GOAL_SHARE : 0;
 }
 
-/** `askedBytes` is what each vgroup was asked to describe. Nothing is known of later rows. */
+/**
+ * Each vgroup has described only its oldest rows, up to `askedBytes`. So the cut aims at no more
+ * than that, even if the database has grown since.
+ */
 export function chooseCut(
   maxSize: number,
   vgroups: readonly OldestRows[],

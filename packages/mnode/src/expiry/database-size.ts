@@ -32,7 +32,8 @@ export function sizeOf({ cluster }: Context, db: DbState): DatabaseSize {
 /** The ms for which the limit still removes nothing. */
 export function graceLeftMs({ clock }: Context, { sizeCut = NO_CUT }: DbState): number {
   const leftMs = sizeCut.graceUntilMs - clock.now();
-  // A later end comes from a wrong clock, and would let the database grow for as long.
+  // More than `GRACE_MS` can only be left if a clock was wrong. Such a grace period is ignored, or
+  // the database would grow unchecked until it ends.
   return leftMs > 0 && leftMs <= GRACE_MS ? leftMs : 0;
 }
 

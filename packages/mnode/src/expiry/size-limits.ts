@@ -7,15 +7,19 @@ import { chooseCut, excessOf } from './choose-cut.ts';
 import { NO_CUT, graceLeftMs, sizeOf } from './database-size.ts';
 import type { RowExpiry } from './row-expiry.ts';
 
-/** The pause between the rounds of a database that has no old rows left. Each looks at all its files. */
+/**
+ * The pause between rounds for a database that is above its limit but has no removable rows. Each
+ * round examines all its files, so repeating it at once would be wasteful.
+ */
 const EXHAUSTED_PAUSE_MS = 15_000;
 
 /**
- * Keeps databases within their `max_size`. For one that has outgrown it, it asks the vgroups for their
- * oldest rows, chooses one time for all of them, and has `RowExpiry` remove the rows before it.
+ * Keeps databases within their `max_size`. For a database that is too large, a *round* asks the
+ * vgroups for their oldest rows, chooses one cut for all of them, and has `RowExpiry` remove the
+ * rows before it.
  *
- * A removal shows in neither the sizes nor the oldest rows until it is flushed, and then in both. So a
- * round that comes too early repeats the last cut, and removes no more.
+ * A vgroup reports the same size and the same oldest rows until it has flushed the removal. So a
+ * round that runs before that flush chooses the same cut again, and removes nothing more.
  */
 export class SizeLimits {
   readonly #context: Context;
@@ -29,7 +33,7 @@ export class SizeLimits {
     this.#expiry = expiry;
   }
 
-  /** Whether the last round has left a database above its limit, for want of old rows. */
+  /** Whether the last round left a database above its limit because it has no removable rows. */
   isExhausted(db: DbState): boolean {
     return this.#exhausted.has(db);
   }
@@ -89,7 +93,8 @@ export class SizeLimits {
     this.#noteExhaustion(db, maxSize, isExhausted);
     if (beforeMs === undefined) return;
     const stored = db.sizeCut ?? NO_CUT;
-    // The time is stored first, so that no pipe takes a removed row for a deleted one.
+    // Store the cut before removing rows. Otherwise a pipe could find rows missing and take them
+    // for deleted ones.
     if (beforeMs > stored.keptFromMs) {
       const cut = { ...stored, keptFromMs: beforeMs };
       await commit(context, [{ kind: 'setSizeCut', db: db.name, cut }]);
@@ -107,7 +112,8 @@ export class SizeLimits {
         return [await context.vnodes.oldestRows({ vgId, bytes })];
       } catch (error) {
         if (!(error instanceof TaosError)) throw error;
-        // The other vgroups must not grow without limit while this one is down.
+        // Choose the cut without this vgroup, or the others would grow without limit while it is
+        // down.
         context.logger.debug('MND', () => `vgId:${vgId}, not measured: ${errorMessageOf(error)}`);
         return [];
       }

@@ -4,16 +4,22 @@ import { REMOVED, TIME, type Page } from './page.ts';
 import { PagedRows, rowOf } from './paged-rows.ts';
 import { mixed } from './table-names.ts';
 
-/** The numbers of a row are its id, the time of its drop, and these. */
+/** The positions of a row's numbers that follow its id and the time of its drop. */
 const UNDO_ID = 2;
 const STABLE_UID = 3;
 export const DROPPED_NUMBERS = 4;
 
-/** The groups of rows. A table's row is all that is kept of it. Any other only marks its place in the order. */
+/**
+ * The groups of rows. A `TABLE` row holds everything about a dropped table. An `OTHER` row only
+ * marks the position of an object in `#others` among the drops.
+ */
 const TABLE = 0;
 const OTHER = 1;
 
-/** The bytes of a row are the length of its name in this many, the name, and a table's records. */
+/**
+ * A row's bytes are the length of its name, which takes this many, then the name, and then a
+ * table's records.
+ */
 const LENGTH_BYTES = 2;
 const NO_CHANGE = 0;
 const encoder = new TextEncoder();
@@ -221,7 +227,7 @@ function nameLengthAt(bytes: Uint8Array, at: number): number {
 function hasName(page: Page, row: number, name: Uint8Array): boolean {
   const start = page.start(row);
   if (nameLengthAt(page.bytes, start) !== name.length) return false;
-  // The names of a fleet mostly differ at their ends.
+  // Compare from the end, where the names of similar devices usually differ.
   for (let i = name.length - 1; i >= 0; i--)
     if (page.bytes[start + LENGTH_BYTES + i] !== name[i]) return false;
   return true;

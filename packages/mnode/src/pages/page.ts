@@ -37,7 +37,10 @@ export interface PageColumns {
   bytes: Uint8Array;
 }
 
-/** A page that a snapshot has must not be changed. Its owner changes a `copy` instead. */
+/**
+ * Rows in typed arrays. A page that belongs to a snapshot must not be changed; its owner changes a
+ * `copy` instead.
+ */
 export class Page implements PageColumns {
   /** The numbers of each row. */
   readonly width: number;
@@ -129,7 +132,10 @@ export class Page implements PageColumns {
     return at < uids.length && uids[at]! <= this.maxUid;
   }
 
-  /** Adds its rows to the counts of their groups. Neighbours mostly have one group, and are added at once. */
+  /**
+   * Adds its rows to the counts of their groups. Consecutive rows mostly have the same group, so
+   * each run is added at once.
+   */
   countGroups(counts: Int32Array): void {
     const { rows, groups } = this;
     for (let from = 0, to = 0; from < rows; from = to) {
@@ -146,7 +152,8 @@ export class Page implements PageColumns {
     let at = 0;
     for (let row = 0; row < this.rows; row++) {
       const uid = this.uid(row);
-      // Mostly the uid is the next of the sought ones, or lies just before that.
+      // Rows mostly ascend by uid too, so try the current and the next position before a binary
+      // search.
       if (at < length && uids[at]! < uid) at++;
       const isNext = (at === 0 || uids[at - 1]! < uid) && (at === length || uids[at]! >= uid);
       if (!isNext) at = countBelow(uids, uid);
@@ -167,8 +174,8 @@ export class Page implements PageColumns {
   }
 
   /**
-   * Only vgroups and groups are changed in place. The copy shares the other arrays, and appends to
-   * them behind the rows that this page can see.
+   * Copies only `vgIds` and `groups`, the arrays that are changed in place. The copy shares the
+   * others, and appends to them beyond the rows that this page uses.
    */
   copy(): Page {
     const copy = Object.assign(new Page(this.width, this), this);

@@ -14,8 +14,12 @@ export function rowOf(ordinal: number): number {
  * Rows in copy-on-write pages, in the order of their addition, with a hash table over one key.
  * `freeze` takes a snapshot without copying a row: a page is copied only when it is next changed.
  *
- * An ordinal names a row by the number of its page and its position there. A removal may compact
- * a page, so an ordinal is valid only until the next one.
+ *     pages          A  B   C
+ *     freeze()       A  B   C     the snapshot shares all three
+ *     remove a row   A  B'  C     B is copied and changed; the snapshot still has B
+ *
+ * An *ordinal* names a row: the number of its page times `PAGE_ROWS`, plus its position there. A
+ * removal may compact a page, so an ordinal is valid only until the next removal.
  */
 export class PagedRows {
   readonly #width: number;
@@ -118,7 +122,10 @@ export class PagedRows {
     return this.#order.map((number) => this.#pages[number]!);
   }
 
-  /** Hashing all rows first leaves a short loop for the hash table, whose cache misses then overlap. */
+  /**
+   * Adds a loaded page. All its rows are hashed first, so that the loop that inserts them is short
+   * and the CPU can overlap its cache misses.
+   */
   #adopt(page: Page, hashes: Int32Array): void {
     const { rows, groups } = page;
     const first = this.#addPage(page) * PAGE_ROWS;

@@ -61,7 +61,8 @@ export class RowHash {
     const { slots } = shard;
     const mask = slots.length - 2;
     let gap = slotOf(slots, hash, ordinal);
-    // A search ends at an empty slot, so each later entry that was placed past the gap moves into it.
+    // A search stops at an empty slot. So each later entry whose probe sequence crosses the gap is
+    // moved back into it.
     for (let at = (gap + 2) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
       const home = (slots[at]! << 1) & mask;
       if (((at - home) & mask) < ((at - gap) & mask)) continue;

@@ -1,10 +1,13 @@
 /**
- * A group is the tables of one supertable that have one owner. Each table's row names only its group.
- * So a million tables are dropped, brought back or published by giving their group another owner.
+ * A *group* is the tables of one supertable that have one owner. A table's row names only its
+ * group, so the state of many tables changes without touching their rows.
+ *
+ * For example, dropping a supertable with a million tables changes the owner of one group from
+ * `catalog` to `dropped`. An undrop changes it back, and a purge changes it to `nobody`.
  */
 
 /**
- * Who has a table:
+ * The state of a table:
  * - `catalog`: statements see it.
  * - `dropped`: its supertable is dropped, and can come back.
  * - `nobody`: it is gone, but its row has not been removed yet.
@@ -50,7 +53,7 @@ export class TableGroups {
     }
   }
 
-  /** By id, with holes. The owners change later. */
+  /** The groups by id, with holes. This is no snapshot: a later `handOver` changes their owners. */
   get all(): readonly (GroupDefinition | undefined)[] {
     return this.#groups;
   }
@@ -82,7 +85,7 @@ export class TableGroups {
     this.#freeIds.push(id);
   }
 
-  /** Gives another owner the tables of one supertable or, without that, all. */
+  /** Gives another owner the tables of one supertable, or all tables if none is named. */
   handOver(from: Owner, to: Owner, supertableUid?: number): void {
     for (const [id, group] of this.#groups.entries()) {
       if (group?.owner !== from) continue;

@@ -126,15 +126,18 @@ export class TableIndex {
   }
 
   /**
-   * Gives another owner the tables of one supertable or, without that, all. It touches no table. The
-   * caller has checked that names which enter the catalog are free.
+   * Gives another owner the tables of one supertable, or all tables if none is named. It changes no
+   * row. The caller has checked that the names which enter the catalog are free.
    */
   handOver(from: Owner, to: Owner, supertableUid?: number): void {
     this.#groups.handOver(from, to, supertableUid);
     if (to === 'catalog') this.#handOvers++;
   }
 
-  /** Gives up the catalog's tables in one vgroup, or only those of one supertable there. */
+  /**
+   * Removes from the catalog the tables in one vgroup, or only those of one supertable there.
+   * `tidy` removes their rows later.
+   */
   discardVgroup(vgId: number, supertableUid?: number): void {
     this.#forEachPage((page, first) => {
       for (let row = 0; row < page.rows; row++) {
@@ -147,7 +150,10 @@ export class TableIndex {
     });
   }
 
-  /** Removes some of the rows that nobody owns. Nothing but the memory in use shows when that happens. */
+  /**
+   * Removes some of the rows whose owner is `nobody`. This only frees memory, so it may run at any
+   * time.
+   */
   tidy(): void {
     const rows = this.#rows;
     let removed = 0;

@@ -1,16 +1,19 @@
-/** Passes over tables. Each reads frozen pages with a `TableCursor`, and can pause between time slices. */
+/**
+ * Scans of the tables. Each reads frozen pages with a `TableCursor`, and can pause between time
+ * slices.
+ */
 import { exactText, runInSlices, runSteps, type Steps } from '@tdnode/common';
 import { REMOVED, TIME, type Page } from './page.ts';
 import { LEFT_OUT, OWN_SCHEMA } from './table-groups.ts';
 import { VgroupCounts } from './vgroup-counts.ts';
 
-/** The work of a time slice, counted in skipped rows. It takes a few milliseconds. */
+/** The work of a time slice, in units of one skipped row. It takes a few milliseconds. */
 const SLICE_WORK = 1 << 20;
 /** The work of testing a row's name, and that of handing a row to the caller. */
 const NAME_WORK = 32;
 const VISIT_WORK = 128;
 
-/** In place of a number that a filter leaves open. */
+/** Stands for a filter field that is not set. */
 const ANY = -1;
 
 /** The indexed fields of one table. */
@@ -77,7 +80,9 @@ export class TableList {
     return this.inPages(this.pages.filter(({ minUid, maxUid }) => minUid <= uid && uid <= maxUid));
   }
 
-  /** Yields one cursor, again for each time slice. The caller calls `next` until that returns false. */
+  /**
+   * Yields the same cursor once per time slice. The caller calls `next` until that returns false.
+   */
   *slices(): Generator<TableCursor, void> {
     const cursor = new TableCursor(this);
     do yield cursor;

@@ -1,4 +1,7 @@
-/** Reads tables in the order of their uids, which is the one order that drops, renames and failovers leave alone. */
+/**
+ * Reads tables in the order of their uids. That is the only order that drops, renames and failovers
+ * do not change.
+ */
 import { sortInSteps, type Steps } from '@tdnode/common';
 import type { NamedTable, TableList } from './table-list.ts';
 

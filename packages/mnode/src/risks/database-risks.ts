@@ -100,7 +100,10 @@ function zonesOf(state: SdbState): Zone[] {
   });
 }
 
-/** Each dnode counts as a host with its own disks. An `ok` says so where their names suggest otherwise. */
+/**
+ * Adds a caveat to an `ok` if replicas have the same host name. The verdicts assume that each dnode
+ * is a separate host with its own disks.
+ */
 function withSharedHost(
   { dnodes }: SdbState,
   vgroups: readonly ServingGroup[],

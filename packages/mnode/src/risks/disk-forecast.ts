@@ -5,19 +5,25 @@ import { Trend } from './trend.ts';
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 /**
- * The fastest rate of these counts. The short one soon notices a new sender, and the day a slow one,
- * whose flushes are hours apart.
+ * A rate is measured over each of these windows, and the fastest is used. The shortest soon notices
+ * a new writer; the longest notices a slow one, whose flushes are hours apart.
  */
 const WINDOWS_MS = [10 * MINUTE_MS, HOUR_MS, 24 * HOUR_MS];
 
-/** A dnode that has just started takes its reserve, which would look like a steep rate. */
+/**
+ * Reports are ignored for this long at first: a starting dnode allocates its reserve, which would
+ * look like a rapidly filling disk.
+ */
 const STARTING_MS = 10_000;
 /** A smaller change within a window is no trend: a new vnode or some log lines take as much. */
 const NOISE_BYTES = 1024 ** 2;
 /** The size of a ZFS or btrfs volume wavers by less than this share. */
 const RESIZED_SHARE = 0.05;
 
-/** These bytes go by themselves, or in a shortage, before a write fails. */
+/**
+ * The purposes whose bytes are freed before a write would fail: when their work ends, or by being
+ * given up in a shortage.
+ */
 const PASSING: readonly (keyof DiskUse)[] = [
   'retainedWal',
   'undo',
@@ -99,7 +105,10 @@ export class DiskForecasts {
   }
 }
 
-/** The step of a resized disk would hide its trend for a whole window. */
+/**
+ * Whether the disk's size has changed. Its history then starts again, because the jump in free
+ * space would distort the trend for a whole window.
+ */
 function isResized(history: DiskHistory, { totalBytes }: DiskReport): boolean {
   return Math.abs(totalBytes - history.totalBytes) > RESIZED_SHARE * history.totalBytes;
 }
@@ -109,7 +118,10 @@ function newHistory({ totalBytes }: DiskReport, now: number): DiskHistory {
   return { totalBytes, beginsAt: now + STARTING_MS, trends };
 }
 
-/** Unlike the free space, this does not swing with flushes, compactions and purges. */
+/**
+ * The bytes that rows can still take. Unlike the free space, this figure hardly changes with
+ * flushes, compactions and purges.
+ */
 function roomOf({ freeBytes, account }: DiskReport): number {
   if (account === undefined) return freeBytes;
   const { use } = account;

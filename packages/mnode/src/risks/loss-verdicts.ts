@@ -13,7 +13,7 @@ export interface LossFacts {
   readonly db: string;
   readonly options: Pick<DbOptions, 'replica' | 'quorum' | 'walLevel' | 'fsync'>;
   readonly vgroups: readonly ServingGroup[];
-  /** No statement runs without them, so their losses are those of every database. */
+  /** The mnodes. No statement runs without them, so their risks count for every database. */
   readonly mnodes: ServingGroup;
   readonly numOfMnodes: number;
   readonly arbitrator: Outage['arbitrator'];
@@ -32,7 +32,7 @@ export interface Zone {
   readonly dnodeIds: readonly number[];
 }
 
-/** If the worst one of its dnodes is down or cut off. */
+/** Judges the worst case of one dnode being down or cut off. */
 export function hostVerdict(facts: LossFacts): Verdict {
   const { arbitrator } = facts;
   const findings = groupsOf(facts).flatMap((group) =>
@@ -44,7 +44,7 @@ export function hostVerdict(facts: LossFacts): Verdict {
   return verdictOf(facts, findings, 'dnode');
 }
 
-/** If the worst one of the zones is down or cut off. */
+/** Judges the worst case of one zone being down or cut off. */
 export function zoneVerdict(facts: LossFacts, zones: readonly Zone[]): Verdict {
   const { arbitrator } = facts;
   const findings = groupsOf(facts).flatMap((group) =>
@@ -56,7 +56,7 @@ export function zoneVerdict(facts: LossFacts, zones: readonly Zone[]): Verdict {
   return verdictOf(facts, findings, 'zone');
 }
 
-/** If the worst one of its disks is gone for good. */
+/** Judges the worst case of one disk being gone for good. */
 export function diskVerdict(facts: LossFacts): Verdict {
   const findings = groupsOf(facts).flatMap((group) =>
     group.voters.flatMap((id) =>
@@ -66,7 +66,9 @@ export function diskVerdict(facts: LossFacts): Verdict {
   return verdictOf(facts, findings, 'disk');
 }
 
-/** If all hosts lose power at once, and then return. The mnodes sync every change. */
+/**
+ * Judges the case that all hosts lose power at once, and then return. The mnodes sync every change.
+ */
 export function powerVerdict(facts: LossFacts): Verdict {
   const { db, options, vgroups, arbitrator, hosts } = facts;
   const isSynced = syncsEachWrite(options);
@@ -99,7 +101,10 @@ function findingsOf(costs: readonly GroupCost[], lost: string): Finding[] {
   return costs.map((cost) => ({ ...cost, lost }));
 }
 
-/** The worst finding gives the status and the mend. Of equal ones, that is a vgroup's. */
+/**
+ * The worst finding gives the status and the remedy. Among equally bad ones, a vgroup's precedes
+ * the mnodes'.
+ */
 function verdictOf(
   facts: LossFacts,
   findings: readonly Finding[],
@@ -109,7 +114,8 @@ function verdictOf(
   const [worst] = sorted;
   if (worst === undefined) return { status: 'ok', detail: `any one ${failure} may be lost` };
 
-  // A second finding is named if it is of another kind, since the first one's mend may leave it.
+  // A second finding is named if it is of another kind, since the remedy for the first may not end
+  // it.
   const isOfMnodes = ({ group }: Finding): boolean => group === facts.mnodes;
   const other = sorted.find(
     (one) => one.cost !== worst.cost || isOfMnodes(one) !== isOfMnodes(worst),

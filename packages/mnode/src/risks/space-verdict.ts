@@ -13,7 +13,10 @@ const MIB = 1024 ** 2;
 
 /** A limit is advised only for a database with this share of a disk's rows. It would not help a smaller one. */
 const LARGE_SHARE = 1 / 10;
-/** Advised limits let the databases grow by this share of the room, or shrink to this share on a full disk. */
+/**
+ * An advised limit lets the databases grow by `GROWTH_SHARE` of the disk's remaining room. On a
+ * full disk, it shrinks the database to `SHRUNK_SHARE` of its size.
+ */
 const GROWTH_SHARE = 1 / 2;
 const SHRUNK_SHARE = 3 / 4;
 

@@ -1,4 +1,7 @@
-/** What is gone when a rollup or a function begins, and the windows that are computed again for it. */
+/**
+ * Finds out which history is already removed when a rollup or one of its functions is added, and
+ * which windows must be computed again for it.
+ */
 import { MS_PER_DAY, TaosError, timeArithmetic, type VgId } from '@tdnode/common';
 import {
   Level,
@@ -21,7 +24,7 @@ export async function readRemovedBefore(
   db: DbState,
   { sourceUid, baseUid }: StoredRollup,
 ): Promise<RemovedBefore> {
-  // No rollup could store the answer.
+  // Below this level, a rollup has no field for the result.
   if (levelInForce(stateOf(context)) < Level.rollupCoverage) return () => -Infinity;
   const schemaUids = baseUid === undefined ? [sourceUid] : [sourceUid, baseUid];
   const cutoffs = schemaUids.map((uid) => {
@@ -40,7 +43,8 @@ export async function readRemovedBefore(
       return await context.vnodes.removedBefore({ vgId, schemaUids });
     } catch (error) {
       if (!(error instanceof TaosError)) throw error;
-      // The statement needs no vnode. Whatever has expired there then counts as removed.
+      // The statement must succeed without this vgroup, so assume that it has removed all that has
+      // expired.
       return cutoffs;
     }
   };
@@ -66,8 +70,9 @@ export function firstStatesFrom(db: DbState, rollup: StoredRollup, removed: Remo
 }
 
 /**
- * The records that make the bases of a new recursive rollup compute the windows that their own `keep`
- * has passed. The new rollup holds only states, so its open window would otherwise lose those rows.
+ * The records that make the bases of a new recursive rollup compute the windows that are older than
+ * their own `keep`. The new rollup's hold protects only the states of its base, not raw rows, so
+ * without those states its open window would lose the rows that expire.
  */
 export function completeBaseRecords(
   context: Context,

@@ -143,7 +143,7 @@ function defineRollup(db: DbState, statement: CreateRollup, now: number): Stored
   };
 }
 
-/** Adds what a new rollup finds of its history. */
+/** Adds to a new rollup the time from which it can have states, given what is already removed. */
 function withCoverage(
   context: Context,
   db: DbState,
@@ -151,7 +151,7 @@ function withCoverage(
   { statement, removed }: { readonly statement: CreateRollup; readonly removed: RemovedBefore },
 ): StoredRollup {
   if (levelInForce(stateOf(context)) < Level.rollupCoverage) return rollup;
-  // The statement of a dump says itself what the rollup lacks.
+  // A statement from a dump has its own clauses for the history that the rollup lacks.
   const isRestored = (statement.origin ?? statement.since ?? statement.from) !== undefined;
   const statesFrom = isRestored ? -Infinity : firstStatesFrom(db, rollup, removed);
   return {

@@ -39,7 +39,7 @@ export interface SchemaState {
   tables: number;
   /** A supertable's retention in days. Undefined means the database's. */
   keep: number | undefined;
-  /** Some may belong to tags that have been dropped, and that `undo` can bring back. */
+  /** The tag indexes. Some may belong to dropped tags that `undo` can bring back. */
   indexes?: RecordOf<'setTagIndexes'>['indexes'];
   /** A supertable's `schema_lock`. */
   isLocked?: boolean;
@@ -149,7 +149,10 @@ export interface DbState extends Contents {
   readonly creators: TableCreators;
   /** With `expire_tables 1`, the time at which that or `keep` was last set. */
   expirySetAt: number | undefined;
-  /** It outlasts `max_size`, because it tells pipes and rollups that rows are gone. */
+  /**
+   * The state of the `max_size` cut. It stays when the limit is removed, because it tells pipes and
+   * rollups that rows are gone.
+   */
   sizeCut: SizeCut | undefined;
   /** By the uid of the table that they write. */
   readonly streams: Map<number, StreamState>;

@@ -16,9 +16,10 @@ export interface Entering {
 }
 
 /**
- * The check has two parts. `checkAll` looks up each entering name, in time slices. `checkRest` then
- * looks only at the names that the database has gained meanwhile, so it can run together with the commit.
- * Both return a name that is taken, if there is one.
+ * Checks the names in two parts. `checkAll` looks up each entering name, in time slices.
+ * `checkRest` then looks only at the names that the database has gained meanwhile, which is quick
+ * enough to run in the same event loop iteration as the commit. Both return a name that is taken,
+ * if there is one.
  */
 export class FreeNames {
   readonly #db: DbState;

@@ -15,7 +15,10 @@ export type RecordSource = SdbRecord | LateRecords;
 const STEP_BYTES = 256 * 1024;
 const COPIED_STEP_BYTES = 8 * 1024 * 1024;
 
-/** The single records are encoded by the constructor, because they may refer to parts of the state that change. */
+/**
+ * Takes a snapshot of a list of records. The constructor encodes the single records at once,
+ * because they may refer to parts of the state that change.
+ */
 export class FrozenRecords {
   readonly #parts: (Uint8Array | LateRecords)[] = [];
   readonly #writer = new ByteWriter(1024);

@@ -65,9 +65,9 @@ function schema(
   state: SdbState,
 ): Invalidation[] {
   const name = state.dbs.get(db)?.schemaByUid.get(uid)?.name;
-  // Otherwise the same batch creates it.
+  // A schema that does not exist yet is created by the same batch, so nothing of it is cached.
   if (name === undefined) return [];
-  // Writers keep a rollup's settings with its source.
+  // Writers cache a rollup's settings with its source table, so the whole database is evicted.
   return isStateTableName(name) ? [wholeDatabase({ db })] : table({ db, name });
 }
 
@@ -83,7 +83,10 @@ function progress(record: RecordOf<'putOffsets' | 'dropReader'>, state: SdbState
   return record.topic === '' ? stream({ db: record.db, uid: Number(record.reader) }, state) : [];
 }
 
-/** A new table shows a hidden vgroup again. Its name needs nothing, since absent ones are not cached. */
+/**
+ * A new table makes a hidden vgroup visible again. The table's name needs no eviction, since absent
+ * names are not cached.
+ */
 function filledVgroup({ vgId }: { readonly vgId: number }, state: SdbState): Invalidation[] {
   const place = state.vgroups.find(vgId);
   return place !== undefined && isHidden(place.vgroup)
@@ -91,11 +94,15 @@ function filledVgroup({ vgId }: { readonly vgId: number }, state: SdbState): Inv
     : [];
 }
 
-/** A child table returns like a new one, so that the undo of many leaves the caches of writers alone. */
+/**
+ * An undropped child table is treated like a new one, so that undoing the drop of many does not
+ * clear the caches of writers.
+ */
 function undrop(record: RecordOf<'undrop'>, state: SdbState): Invalidation[] {
   const entry = state.dbs.get(record.db)?.dropped.get(record.id);
   const vgId = entry !== undefined && entry.stableUid !== 0 ? entry.vgIds[0] : undefined;
-  // That of a database has an empty `db`, which also evicts the users whose grants return.
+  // The undrop of a database has an empty `db`. That evicts everything, including the users whose
+  // grants return.
   if (vgId === undefined || state.vgroups.find(vgId) === undefined) return [wholeDatabase(record)];
   return [...filledVgroup({ vgId }, state), lookups(record), description(record)];
 }
@@ -103,7 +110,7 @@ function undrop(record: RecordOf<'undrop'>, state: SdbState): Invalidation[] {
 /** `list` returns the values that a vgroup gains. Without it, its database's pages are evicted. */
 function tagValues(vgId: number, state: SdbState, list?: () => number[]): Invalidation[] {
   const db = state.vgroups.find(vgId)?.db;
-  // Nobody chooses among one vgroup, and adding another evicts the database.
+  // With one vgroup there is no choice by tags, and adding a second evicts the database anyway.
   if (db === undefined || db.vgroups.length < 2) return [];
   if (list === undefined) return [{ kind: 'tagPages', db: db.name }];
   return [{ kind: 'tagValues', db: db.name, vgId, hashes: list() }];

@@ -59,7 +59,10 @@ export interface PagePlan {
   readonly unwritten: readonly Page[];
 }
 
-/** A file that is mostly outdated is given up, so the files never hold more than twice the pages in use. */
+/**
+ * Decides which pages a checkpoint writes. If less than half of a file is still in use, its pages
+ * are written again, so the files never take more than twice the size of the pages in use.
+ */
 export function planPages(pages: readonly Page[], earlier: StoredPages): PagePlan {
   const usedBytes = new Map<PageFile, number>();
   for (const page of pages) {
@@ -103,7 +106,8 @@ export function* writePageFiles(
     } finally {
       handle.close();
     }
-    // With its checksum in the name, a file cannot replace a different one that another mnode has sent.
+    // The name includes the checksum, so that this file cannot replace a different one of the same
+    // version that another mnode has sent.
     file.name = `${PREFIX}${version}-${stored.files.length}-${file.crc.toString(16)}`;
     fs.rename(`${dir}/${TEMPORARY}`, `${dir}/${file.name}`);
     stored.files.push(file);

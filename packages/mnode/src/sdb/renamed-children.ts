@@ -14,8 +14,9 @@ import { discardStage, type Stage, type Stages } from './staged-tables.ts';
 import { levelInForce, type SdbState } from './state.ts';
 
 /**
- * The changes in one payload, which a vnode applies without a pause. Payloads are numbered, so the
- * mnodes must divide them alike, and those of earlier releases make larger ones.
+ * The number of changes in one payload, which a vnode applies without a pause. Payloads are
+ * numbered, so all mnodes must divide the changes in the same way. Until the upgrade, that is the
+ * larger size of earlier releases.
  */
 const CHANGES_PER_PAYLOAD = 1000;
 const EARLIER_CHANGES_PER_PAYLOAD = 10_000;

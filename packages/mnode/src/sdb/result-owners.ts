@@ -1,4 +1,6 @@
-/** Whose results the child tables of a continuous query have. The query decides, and the mnode stores it. */
+/**
+ * Stores which source table owns each result table of a continuous query. The query decides that.
+ */
 import {
   NO_RESULTS,
   RESULT_OWNERS_MAX,
@@ -16,7 +18,8 @@ export function applyResultOwners({ streams }: DbState, record: OwnersRecord): v
   if (stream === undefined) return;
   const owners = stream.owners ?? new Map<number, string>();
   for (const { uid, child } of record.owners) {
-    // The order tells the owner from its predecessors.
+    // Deleting first moves the entry to the end. Among the uids of one result table, the last is
+    // the owner.
     owners.delete(uid);
     if (child !== NO_RESULTS) owners.set(uid, child);
   }

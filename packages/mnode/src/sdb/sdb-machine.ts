@@ -337,8 +337,9 @@ export class SdbMachine implements StateMachine {
 }
 
 /**
- * As much WAL as the last checkpoint has written, which bounds the cost of checkpoints. But at most a
- * quarter of the checkpoint's whole size, which bounds the cost of a replay.
+ * Returns the WAL bytes after which the next checkpoint is worthwhile. It is as much as the last
+ * checkpoint has written, which bounds the cost of checkpoints. But it is at most a quarter of the
+ * checkpoint's whole size, which bounds the cost of a replay.
  */
 function worthwhileLogBytes(
   fileBytes: number,

@@ -70,7 +70,10 @@ const OUTCOME_TIMEOUTS = 5;
 /** How long a planned shutdown waits for a reachable mnode to catch up: 15 s. */
 const HANDOVER_TICKS = 15_000 / MNODE_TICK_MS;
 
-/** Inserts send these without end, so on a full disk they would use up the space that drops need. */
+/**
+ * Records that are refused on a full disk. Inserts keep sending them, so they would use up the
+ * space that drops need.
+ */
 const NEW_TABLES: ReadonlySet<SdbRecord['kind']> = new Set(['putChildren', 'putNormal']);
 
 /**
@@ -338,7 +341,10 @@ export class Sdb {
     if (isNeeded) await this.propose([...records, { kind: 'told' }]);
   }
 
-  /** Runs `work`, during which no checkpoint becomes due. One would discard the tables that it stages. */
+  /**
+   * Runs `work`, during which no checkpoint becomes due. A checkpoint would discard the tables that
+   * `work` stages.
+   */
   async withoutCheckpoints<T>(work: () => Promise<T>): Promise<T> {
     this.#checkpointHolds++;
     try {

@@ -1,11 +1,21 @@
-/** The list of what a continuous query's source has lost. It may overstate losses, but never omits one. Pure. */
+/**
+ * The list of what a continuous query's source has lost. It may overstate losses, but never omits
+ * one. Pure.
+ *
+ * For example, a nightly job deletes all rows older than 30 days. Each delete's loss includes the
+ * one before, and replaces it, so the list stays short. But a delete that can be undone replaces
+ * nothing at first: its undo would end its loss, and the earlier ones must then still be there.
+ */
 import { isSameValue, nextTime } from '@tdnode/common';
 import { NOT_DROPPED, WHOLE_SOURCE, type SourceLoss, type TimeRange } from '@tdnode/contracts';
 import { LossIndex } from './loss-index.ts';
 
-/** A query reads its whole list every few seconds. */
+/** Limits the list, because a query reads all of it every few seconds. */
 const LOSSES_MAX = 1000;
-/** So many of the last deletes leave the losses that they include in the list, for the case that they are undone. */
+/**
+ * The losses of this many recent undoable deletes do not replace the losses that they include, so
+ * that undoing one leaves the earlier losses intact.
+ */
 const SEPARATE_DELETES = 10;
 
 /**
@@ -34,7 +44,9 @@ function undoIdsOf(losses: readonly SourceLoss[]): number[] {
   return [...ids];
 }
 
-/** Leaves out the earlier losses that an added one includes, unless an undo could end that. */
+/**
+ * Leaves out the earlier losses that an added one includes, unless an undo could end the added one.
+ */
 function withoutIncluded(
   earlier: readonly SourceLoss[],
   added: readonly SourceLoss[],
@@ -46,7 +58,10 @@ function withoutIncluded(
   return earlier.filter((_, at) => !included.has(at));
 }
 
-/** Lets the chosen losses replace the earlier ones that they include. An undo then no longer ends them. */
+/**
+ * Lets the chosen losses replace the earlier ones that they include. A loss that has replaced
+ * another drops its `undoId`, because an undo would otherwise end both.
+ */
 function absorbed(
   losses: readonly SourceLoss[],
   isAbsorbing: (loss: SourceLoss, at: number) => boolean,
@@ -76,8 +91,9 @@ export function withoutRange(losses: readonly SourceLoss[], range: TimeRange): S
 }
 
 /**
- * Beyond the limit, losses are replaced by one that encloses them: first those of one statement and
- * partition, which say nearly the same, and then the oldest.
+ * Shortens a list to `LOSSES_MAX` by replacing several losses with one that encloses them. It first
+ * merges those of the same statement and partition, which loses little precision, and then the
+ * oldest.
  */
 export function boundedLosses(all: SourceLoss[]): SourceLoss[] {
   if (all.length <= LOSSES_MAX) return all;
@@ -124,7 +140,8 @@ function haveSameTags({ tags }: SourceLoss, { tags: others }: SourceLoss): boole
 }
 
 function includes(outer: SourceLoss, inner: SourceLoss): boolean {
-  // An undrop, or loading the rows again, would end both.
+  // A loss that can end, by an undrop or by loading its rows again, must not replace another, since
+  // that would end with it.
   if (outer.dropId !== NOT_DROPPED || outer.rows !== undefined) return false;
   if (outer.table !== WHOLE_SOURCE && outer.table !== inner.table) return false;
   if (outer.uids !== undefined && !encloses(outer.uids, inner.uids)) return false;
@@ -140,7 +157,7 @@ export function inFormerPartitions(loss: SourceLoss, moves: readonly SourceLoss[
     ({ uids, from, to }) =>
       (uids === undefined || encloses(uids, loss.uids)) && from <= loss.to && to >= loss.from,
   );
-  // A count of rows holds only for the whole range.
+  // A loss with a row count keeps its end, because the count applies only to the whole range.
   const endOf = ({ to }: SourceLoss): number =>
     loss.rows === undefined ? Math.min(to, loss.to) : loss.to;
   return [

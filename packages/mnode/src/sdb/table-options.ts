@@ -4,7 +4,10 @@ import type { TableList } from '../pages/table-list.ts';
 import type { DbState } from './db-state.ts';
 import { creatorRecords } from './definitions.ts';
 
-/** With fewer comments and ttls per table than this, it is faster to search the tables for those. */
+/**
+ * If there are fewer comments and ttls per table than this, it is faster to go through those than
+ * through all tables.
+ */
 const FEW = 0.1;
 
 export function forgetOptions(db: DbState, uid: number): void {

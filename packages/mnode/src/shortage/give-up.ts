@@ -1,4 +1,7 @@
-/** Gives up the drops and changes that lie behind a disk's horizon. Vnodes give up their retained WAL themselves. */
+/**
+ * Purges the drops and undoable changes that are no newer than the horizon of a disk that stores
+ * them. The vnodes remove their retained WAL themselves.
+ */
 import type { VgId } from '@tdnode/common';
 import type { Dropped, Undoable } from '@tdnode/contracts';
 import { allVgroups } from '../cluster/view.ts';
@@ -28,7 +31,8 @@ async function purgeOldest(context: Context, shortages: Shortages): Promise<void
       const vgroup = vgroups.find(vgId)?.vgroup;
       return vgroup !== undefined && time <= shortages.ofVgroup(vgroup);
     });
-  // A split copies a dropped column's values, but not the undo log.
+  // A split copies a dropped column's values to the new vgroups, so those store that change too. It
+  // does not copy the undo log, so other changes stay in their original vgroups.
   const holdersOf = ({ effect, vgIds }: Undoable, db: DbState): readonly number[] =>
     effect.kind === 'column' ? [...withDescendants(db, vgIds)] : vgIds;
   await purgeChanges(context, reason, (all, db) =>
@@ -47,7 +51,10 @@ async function purgeOldest(context: Context, shortages: Shortages): Promise<void
   for (const id of short) await removeClosedVnodes(context, shortages, id);
 }
 
-/** A dropped database cannot be undropped without a majority of each vgroup's copies. */
+/**
+ * Whether shortages give up at least half of the replicas of any vgroup of a dropped database. It
+ * then cannot be undropped, since that needs a majority of each vgroup.
+ */
 function isLost(shortages: Shortages, entry: Dropped): boolean {
   return closedPart(undefined, entry, entry.name).vgroups.some(({ vgId, replicas }) => {
     const losers = replicas.filter((id) => entry.droppedAt <= shortages.ofClosed(id, vgId));

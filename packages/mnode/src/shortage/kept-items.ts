@@ -5,7 +5,10 @@ import type { DbState } from '../sdb/db-state.ts';
 import { droppedColumnOf } from '../sdb/kept-columns.ts';
 import type { SdbState } from '../sdb/state.ts';
 
-/** Stand-ins for the time of what goes before any drop or change, in that order. */
+/**
+ * Artificial times for kept data that has no time of its own. They are below any real time, so this
+ * data is given up before any drop or change, in this order.
+ */
 export const Age = {
   /** Given up already, and about to be freed. */
   leaving: 0,
@@ -15,7 +18,7 @@ export const Age = {
   expired: 3,
 } as const;
 
-/** Bytes that are freed when all up to `time` is given up. */
+/** Bytes that are freed once the horizon reaches `time`. */
 export interface KeptItem {
   readonly time: number;
   readonly bytes: number;
@@ -32,11 +35,12 @@ export interface ShortDisk {
 export function keptItemsOf(state: SdbState, { account, spaces }: ShortDisk): KeptItem[] {
   const timeOf = closedTimes(state);
   const closed = account.closed.map(({ vgId, bytes }) => ({ time: timeOf(vgId), bytes }));
-  // Vnodes delete the files of removed partitions without an order.
+  // The expired bytes that no vnode reports are the files of partitions that were already removed.
+  // Vnodes delete those without an order from the mnode.
   const removed = account.use.expired - sumOf(Array.from(spaces.values(), (one) => one.expired));
   const inVnodes = [...spaces].flatMap(([vgId, space]) => {
     const db = state.vgroups.find(vgId)?.db;
-    // It is on its way to vnode_bak/.
+    // The vgroup has been dropped, and its vnode is about to move to vnode_bak/.
     if (db === undefined) return [{ time: timeOf(vgId), bytes: space.copyBytes }];
     return itemsOfVnode(db, space);
   });
@@ -62,7 +66,8 @@ function itemsOfVnode(db: DbState, space: VnodeSpace): KeptItem[] {
     { time: Age.leaving, bytes: space.compactionNeeds === 0 ? space.garbage : 0 },
     { time: Age.moved, bytes: space.moved },
     { time: Age.expired, bytes: space.expired },
-    // Columns are not measured one by one. The next round shows what the oldest has left.
+    // Vnodes report only the total size of dropped columns, so all of it is attributed to the
+    // oldest. After that one is purged, the next report shows how much remains.
     { time: firstColumn?.madeAt ?? Age.leaving, bytes: columnBytes },
     ...holdings.map((holding) => ({ time: timeOfHolding(db, holding), bytes: holding.bytes })),
   ];

@@ -32,7 +32,10 @@ export class Shortages {
     this.#liveness = liveness;
   }
 
-  /** Returns the horizons for the response, if the dnode takes any. `now` is monotonic. */
+  /**
+   * Updates the shortages of a dnode from its status report, and returns the horizons for the
+   * response; undefined below `Level.diskAccounts`. `now` is monotonic.
+   */
   onReport(
     state: SdbState,
     dnodeId: number,
@@ -76,8 +79,9 @@ export class Shortages {
   }
 
   /**
-   * Runs the mnode's purges, and then lets the dnodes follow. They must even if the purges fail.
-   * `purge` gets a copy that no report changes, since its first step may end the shortage.
+   * Runs `purge`, and then passes the same horizons on to the dnodes, even if it fails. `purge`
+   * gets a snapshot of the shortages, because its first step may end a shortage, and its later
+   * steps must still use the same horizons.
    */
   async purging(
     clock: Pick<Clock, 'monotonic'>,
@@ -128,7 +132,8 @@ export class Shortages {
     );
     const holder = listed >= 0 ? listed : vnodes.get(vgId)?.space?.disk;
     if (holder !== undefined) return ofDisk(holder);
-    // It is deleted, or not surveyed yet. Any disk may have it, so each must have given it up.
+    // No disk lists the vnode: it is deleted, or has not been surveyed yet. It could be on any
+    // disk, so the earliest of their horizons applies.
     const accounted = disks.flatMap(({ account }, number) => (account === undefined ? [] : number));
     return Math.min(ofDisk(0), ...accounted.map(ofDisk));
   }

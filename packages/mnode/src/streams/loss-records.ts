@@ -59,7 +59,8 @@ export function deleteLossRecords(
 ): SdbRecord[] {
   const { schemaUid, tables = [WHOLE_SOURCE], from, to, undoId } = deletion;
   if (isCorrection(deletion)) return [];
-  // A delete of all older rows gives them up. Any other may make room for corrected ones.
+  // With a row count, the loss ends when the range has that many rows again, as when wrong rows are
+  // replaced. A delete without a lower bound discards old data for good, so it gets none.
   const counts = from > 0 ? deletion.rows : undefined;
   const endsWithUndo = undoId !== undefined && levelInForce(stateOf(context)) >= Level.undoneLosses;
   const common = { from, to, dropId: NOT_DROPPED, ...(endsWithUndo && { undoId }) };
@@ -74,7 +75,11 @@ export function deleteLossRecords(
     .flatMap((reader) => lossRecords(context, reader, losses));
 }
 
-/** The records for tags that are about to be set. A later loss of these rows concerns their present partition too. */
+/**
+ * The records for tags that are about to be set. They keep the tables' present tags, because the
+ * results of the present partitions may still count their rows, and a later loss must cover those
+ * partitions too.
+ */
 export async function moveRecords(
   context: Context,
   vgId: VgId,
@@ -157,7 +162,8 @@ export function undropLossRecords(
   newName: string,
 ): SdbRecord[] {
   const dropId = what === 'database' ? databaseDropId(id) : id;
-  // A query finds its source by name, and the child tables of that under any name.
+  // A query finds its source by name, so the whole source is back only under its former name. A
+  // child table is back under any name.
   const isBack = (loss: SourceLoss): boolean =>
     loss.dropId === dropId && (newName === name || loss.table !== WHOLE_SOURCE);
   const isRenamed = newName !== name && levelInForce(stateOf(context)) >= Level.resultOwners;
@@ -166,8 +172,9 @@ export function undropLossRecords(
   for (const { name: db, streams } of stateOf(context).dbs.values())
     for (const { uid, source } of streams.values()) {
       if (source === undefined || !source.losses.some(isBack)) continue;
-      // The feed tells of the rows that are back, but not of the windows that a delete has emptied
-      // meanwhile. Only a dropped child table can be reached by one, through its supertable.
+      // The feed reports the rows that are back, but not the windows that a delete has emptied in
+      // the meantime, so those need a recalculation. This concerns only child tables, which a
+      // delete on their supertable reaches even while they are dropped.
       const ofChildren = source.losses.filter(isBack).filter(({ table }) => table !== WHOLE_SOURCE);
       const outdated = mayRecalculate ? ofChildren : [];
       const renamed = isRenamed ? outdated : [];
@@ -183,7 +190,8 @@ export function undoLossRecords(context: Context, { id }: Undoable): SdbRecord[]
   const isBack = ({ undoId }: SourceLoss): boolean => undoId === id;
   return lossReaders(context).flatMap(({ key, db, stream: { source } }) => {
     if (source === undefined || !source.losses.some(isBack)) return [];
-    // The query may be reading the last returned rows right now, and still skip them.
+    // Recompute the whole range of each loss: the query may be reading the last restored rows at
+    // this moment, and skip them because it still sees the loss.
     const outdated = source.losses.filter(isBack);
     const drops = outdated.filter(({ dropId }) => dropId !== NOT_DROPPED);
     const hasItsName = ({ table, dropId }: SourceLoss): boolean => uidOfName(db, table) === dropId;
@@ -196,15 +204,18 @@ export function undoLossRecords(context: Context, { id }: Undoable): SdbRecord[]
 
 /** What the end of some losses means for the stored results. */
 interface EndedLosses {
-  /** Those whose times are computed again. */
+  /** The losses whose times are computed again. */
   readonly outdated: readonly SourceLoss[];
-  /** Those of tables that are back under another name. Each has the former one. */
+  /** The losses of tables that are back under another name. `table` is the former name. */
   readonly renamed: readonly SourceLoss[];
-  /** Those of child tables that are back. Each has the present name. */
+  /** The losses of child tables that are back. `table` is the present name. */
   readonly returned: readonly SourceLoss[];
 }
 
-/** Ends losses, and has the `outdated` times and the windows that have skipped changes computed again. */
+/**
+ * Removes the losses that have ended, and adds one recalculation. It covers the `outdated` times
+ * and the windows that have skipped changes.
+ */
 function withLossesEnded(
   context: Context,
   { skipped, ...source }: StreamSource,
@@ -213,7 +224,7 @@ function withLossesEnded(
 ): StreamSource {
   const losses = source.losses.filter((loss) => !hasEnded(loss));
   const ranges = skipped === undefined ? outdated : [...outdated, skipped];
-  // Windows before the hold are left to expiry.
+  // Windows before the hold are not recomputed, since expiry may remove their rows.
   const from = Math.max(
     Math.min(...ranges.map((range) => range.from)),
     source.heldFrom ?? -Infinity,
@@ -234,12 +245,13 @@ function withLossesEnded(
 /** The times in which tables had rows when they were dropped. A window there that has none now loses its result. */
 function returnedSpans(context: Context, returned: readonly SourceLoss[]) {
   if (levelInForce(stateOf(context)) < Level.returnedTables) return [];
-  // If a table's rows could not be measured, its loss also covers the results from before them.
+  // A table whose rows could not be measured has a loss over all times. Using that would also
+  // delete the results from before its oldest row.
   const measured = returned.filter(({ from }) => from > ALL_TIMES.from);
   return measured.map(({ table, from, to }) => ({ table, from, to }));
 }
 
-/** The id of a dropped database may also be the uid of a table. */
+/** Negated, because the id of a dropped database may equal the uid of a table. */
 function databaseDropId(id: number): number {
   return -id;
 }

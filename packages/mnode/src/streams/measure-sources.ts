@@ -1,4 +1,7 @@
-/** What only the vnodes know of tables that are about to lose their rows or their tags. */
+/**
+ * Asks the vnodes for the time ranges and tags of tables that are about to lose rows or get new
+ * tags. The mnode knows neither.
+ */
 import { TaosError, type VgId } from '@tdnode/common';
 import { Level, type TableMeta, type TagsById, type TimeRange } from '@tdnode/contracts';
 import { findVgroup, unavailabilityOf } from '../cluster/view.ts';
@@ -7,7 +10,7 @@ import { levelInForce } from '../sdb/state.ts';
 import { sourceReaders, type SourceReader } from '../sdb/stream-sources.ts';
 import { decidingTagIds } from './tag-readers.ts';
 
-/** A vnode measures the tables of one call without a pause. */
+/** Limits the tables per call, since a vnode measures them without yielding. */
 const MEASURED_TABLES_MAX = 200;
 
 /** The times of a table's first and last row, and the tags that continuous queries depend on. */
@@ -57,7 +60,8 @@ export async function measureSources(
           ranges.set(uid, table);
       }
     } catch (error) {
-      // A drop needs no vnode. Its loss is then overstated.
+      // A drop must succeed without its vnodes. The tables then stay unmeasured, and their losses
+      // cover all times.
       if (!(error instanceof TaosError)) throw error;
     }
   };

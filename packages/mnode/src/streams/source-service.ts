@@ -31,7 +31,8 @@ export function sourceService(context: Context): Service<typeof sourceCalls> {
       const { db, uid, heldFrom, recalculated, losses, refilled, stateCount, skipped } = request;
       const before = storedSource(context, db, uid);
       const { rollup } = dbByName(context, db).streams.get(uid)!;
-      // The caller has yet to learn of an added function, so the work that it reports is not done.
+      // The rollup has gained a function that the caller does not know yet. The work that it
+      // reports lacks the new states, so the request is ignored.
       if (stateCount !== undefined && stateCount !== rollup?.states.length) return before;
       const remaining = before.losses.filter(
         (loss) => !refilled.some((one) => isDeepStrictEqual(one, loss)),
@@ -60,8 +61,9 @@ export function sourceService(context: Context): Service<typeof sourceCalls> {
 }
 
 /**
- * No statement blocks this rename, and no view follows it: whoever has named a result table means
- * the results of the source table that has the name now.
+ * Stores the owners of result tables, and renames one if asked. Unlike a user's rename, this is not
+ * refused because of stored statements, and views are not updated: a statement that names a result
+ * table means the results of whichever source table has that name.
  */
 async function placeResults(
   context: Context,
@@ -92,11 +94,15 @@ function usefulDays(context: Context, dbName: string, schemaUid: number): number
   const db = dbByName(context, dbName);
   const readers = sourceReaders(stateOf(context)).filter(({ schema }) => schema.uid === schemaUid);
   const needed = readers.map(({ stream }) => rollupOf(db, stream.uid)?.keepDays ?? Infinity);
-  // A supertable that is gone has no `keep`, and the write will learn of the drop from its vnode.
+  // A supertable that was dropped has no `keep`. That needs no error here, because the vnode will
+  // refuse the write.
   return Math.max(db.schemaByUid.get(schemaUid)?.keep ?? Infinity, ...needed);
 }
 
-/** Throws if the query has ended, so that a last run does not take its source for complete. */
+/**
+ * Throws if the query has ended. Returning no losses instead would let a run that is still in
+ * progress overwrite results that they protect.
+ */
 export function storedSource(context: Context, db: string, uid: number): StreamSource {
   return runningStream(context, db, uid).source ?? NEW_STREAM_SOURCE;
 }

@@ -22,7 +22,8 @@ export function resultsByTags(
   return sourceReaders(state).flatMap(({ key, stream, schema: source }) => {
     if (source.uid !== schemaUid || stream.rollup !== undefined) return [];
     const { partitionBy, where, window } = selectOfStream(stream).branches[0]!;
-    // Other windows are cut again, and the results of one table take its new tags.
+    // Only intervals that are partitioned by tags keep results under the former values. Other
+    // windows are cut again, and the result table of a single source table takes its new tags.
     const keepsKeys = window?.kind === 'interval' && !hasColumn(partitionBy, 'tbname');
     const clauses = [...(keepsKeys ? partitionBy : []), ...(where === undefined ? [] : [where])];
     const tags = source.schema.tags.filter(({ colId }) => tagIds.includes(colId));

@@ -42,7 +42,8 @@ export function columnDropRecords(
   const column = [...schema.columns, ...schema.tags].find((one) => one.name === name)!;
   const effect = { kind: 'column', isTag: schema.tags.includes(column), column } as const;
   if (refusal !== undefined) {
-    // Without a grace period, the space is due at once. Earlier releases would rewrite all files.
+    // The drop cannot be undone, so a compaction can free the column's space at once. Below
+    // `Level.targetedPurges` none is requested, because it would rewrite all files.
     const frees = !effect.isTag && levelInForce(stateOf(context)) >= Level.targetedPurges;
     const marks = vgroups.map((vgroup) => marksRecord({ db, vgroup }, { needsCompaction: true }));
     return { records: frees ? marks : [], refusal };
@@ -71,7 +72,8 @@ export function withColumnBack(
     [...list, column].sort((a, b) => a.colId - b.colId);
   const columns = isTag ? schema.columns : joined(schema.columns);
   const tags = isTag ? joined(schema.tags) : schema.tags;
-  // Under another name it would count, and be wider than a tag may be.
+  // Only the overflow tag may be this wide. Under another name it would count towards the limits of
+  // tags, and exceed them.
   if (isTag && rowBytes(countedTags([column])) > NARROW_TAG_BYTES_MAX)
     throw invalidOperation('undo failed', `${OVERFLOW_TAG.name} cannot return as ${column.name}`);
   checkJsonTag(tags);

@@ -32,13 +32,14 @@ export async function purgeChanges(
     const chosen = db.undoables.size === 0 ? [] : choose([...db.undoables.values()], db);
     if (chosen.length === 0) continue;
     const isUrgent = reason === 'it was requested' || typeof reason !== 'string';
-    // Vnodes rewrite the files with deleted rows unasked, but do not look for purged columns.
+    // A purged column always needs a requested compaction, because vnodes do not look for those.
+    // They compact deleted rows by themselves, so those get one only if the purge is urgent.
     const inFiles = chosen.filter(
       (one) => droppedColumnOf(one) !== undefined || (isUrgent && one.effect.kind === 'rows'),
     );
     const marks = compactionMarks(db, inFiles);
     await commit(context, [...removalRecords(context, db, chosen), ...marks]);
-    // The others are routine, and as frequent as deletes.
+    // Routine purges are not logged, since they are as frequent as deletes.
     if (isUrgent) logPurge(context, changesText(db, chosen), reason);
     count += chosen.length;
   }

@@ -1,4 +1,4 @@
-/** Which changes give way when a database has too many. Pure. */
+/** Chooses the changes to purge when a database has too many. Pure. */
 import type { Undoable } from '@tdnode/contracts';
 
 /** A database keeps this many of its newest changes, and as many of the largest older ones. */
@@ -7,8 +7,9 @@ export const KEPT_OF_EACH = 100;
 const SLACK = 20;
 
 /**
- * Returns the changes to remove from a list that begins with the oldest. Size counts, so that a
- * program's many small deletes do not push out one large slip. Dropped columns never give way.
+ * Returns the changes to purge from a list that begins with the oldest. Large changes are kept
+ * longer, so that a program's many small deletes do not push out one large mistake. Dropped columns
+ * are never chosen.
  */
 export function surplusOf(all: Iterable<Undoable>): Undoable[] {
   const changes = [...all].filter(({ effect }) => effect.kind !== 'column');

@@ -37,7 +37,8 @@ export async function undoColumnDrop(
   const name = newName ?? effect.column.name;
   if (newName !== undefined && !isColumnName({ name, quoted: true }))
     throw invalidOperation('invalid column name', name);
-  // A tag returns in any dialect.
+  // Dialect 3's limit on the size of tags applies, so that the session's dialect cannot prevent the
+  // undo.
   const { bytes } = tagLimitOf(context, { ...session, dialect: 3 });
   const lists = withColumnBack(entry.schema, { ...effect.column, name }, effect.isTag, bytes);
   const { nextColId, nextTagId } = entry;
@@ -62,7 +63,10 @@ export async function undoColumnDrop(
   ]);
 }
 
-/** The records from which pipes learn that they have sent rows and tables without these values. */
+/**
+ * The records that tell pipes that a column is back, since they have sent rows and tables without
+ * its values in the meantime.
+ */
 function returnRecords(context: Context, db: DbState, { id, schemaUid }: Undoable): SdbRecord[] {
   if (levelInForce(stateOf(context)) < Level.returnedColumns) return [];
   const others = [...db.undoables.values()].filter((one) => one.id !== id);

@@ -37,7 +37,8 @@ export function undoService(context: Context): Service<typeof undoCalls> {
       const db = dbByName(context, name);
       const listed = db.undoables.get(id);
       if (listed === undefined) {
-        // The vnodes have kept the rows of its later steps.
+        // The change was purged while it ran. The vnodes have saved the rows of its later steps, so
+        // trim those too.
         await commit(context, toAllVgroups(db, [trimChange(context, db.undoables.values())]));
         return false;
       }

@@ -91,7 +91,7 @@ export function removalRecords(
   return [{ kind: 'dropUndoables', db: db.name, ids: [...ids] }, ...toAllVgroups(db, changes)];
 }
 
-/** The change after which the undo logs have only the rows of `kept`, and of later statements. */
+/** The vnode change that trims the undo logs to the rows of `kept` and of later statements. */
 export function trimChange(context: Context, kept: Iterable<Undoable>): Change {
   const keptIds = Array.from(kept, ({ id }) => id);
   return { kind: 'trimUndoLog', nextId: stateOf(context).nextUid, keptIds };

@@ -1,4 +1,7 @@
-/** The statements that a user may take for the last change, although `undo` cannot take them back. */
+/**
+ * Remembers each user's *unlisted* statement: one that `undo` cannot take back, although the user
+ * may expect `undo last` to mean it.
+ */
 import type { RequestOf, Undoable, Unlisted, undoCalls } from '@tdnode/contracts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { lastChangeOfUser, storedText } from './undoables.ts';
@@ -18,14 +21,16 @@ export async function noteUnlisted(
   const last = lastChangeOfUser(context, user);
   const sql = storedText(text);
   if (last === undefined || !users.has(user)) return;
-  // Only the mnode knows whether it has listed the drop of a column.
+  // Coordinators report every `alter` as unlisted. If this one has dropped a column and is listed
+  // after all, the report is ignored.
   if (last.effect.kind === 'column' && isSameText(last.sql, sql)) return;
-  // One statement is enough for the warning, but the user needs to know of the newest drop.
+  // One unlisted statement is enough for the warning. Only a drop replaces it, since the user must
+  // know of the newest one in order to undrop it.
   if (!canUndrop && unlistedAfter(context, last) !== undefined) return;
   await commit(context, [{ kind: 'putUnlisted', user, unlisted: { sql, canUndrop, nextId } }]);
 }
 
-/** A noted statement has lost its line breaks. */
+/** Compares without white space, since the text of a noted statement has lost its line breaks. */
 function isSameText(listed: string, noted: string): boolean {
   const bare = (sql: string): string => sql.replaceAll(/[\s\p{Cc}]+/gu, '');
   return bare(listed) === bare(noted);
