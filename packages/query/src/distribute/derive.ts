@@ -112,8 +112,8 @@ function ofGather(source: Gather, demand: Demand): Distribution | undefined {
   }
   if (fragment?.kind !== 'aggregate' || merge.kind !== 'aggregate') return undefined;
   const keys = merge.shape.groupBy.map(tableKeyOf);
-  // A question pays only if the states are large: one per window, or with retained values. Other
-  // states cost no more to send than the tags that would answer it.
+  // Ask for the span only if the partial states are large: one per window, or with retained values.
+  // Smaller states cost no more to send than the tag values that would answer the question.
   const areLarge = merge.shape.window !== undefined || retainsValues(merge);
   const { span, questions } = spanOfKeys(source, keys, areLarge ? demand.lookUp : undefined);
   if (span === 'any') return undefined;
@@ -147,8 +147,8 @@ function followedBy(
 }
 
 /**
- * An operator that appends columns to its input cannot follow hidden ones: its own would no longer be
- * at the positions that the plan expects.
+ * Whether hidden columns follow the node's own. An operator that appends columns cannot be placed
+ * on top then, because its columns would not be at the positions that the plan expects.
  */
 function hasHiddenColumns(distribution: Distribution, node: PhysicalNode): boolean {
   return distribution.columns.length > node.columns.length;
@@ -287,8 +287,8 @@ function ofAggregate(aggregate: Aggregate, demand: Demand): Distribution | undef
   const { merge, time } = node;
   const isByAppearance = followsAppearance(merge);
   const positions = keyPositionsOf(node);
-  // A partition can span several groups, to see the steps from the rows of one to those of another.
-  // It must then lie in one vgroup as a whole, so only the keys that it has count.
+  // A partition can contain several groups, if a function compares consecutive rows across them.
+  // The whole partition must then lie in one vgroup, so only the partition's keys are considered.
   const dividing = positions.filter((at) => node.partitioning?.keys.includes(at) ?? true);
   // If the vnodes can send partial states instead (`splitAggregate`), that works for any span. So no
   // question is asked, and the whole aggregate moves only if its span is known without one.

@@ -1,7 +1,8 @@
 /**
- * Moves each gather of a finished plan above the operators that keep vgroups apart, which the vnodes
- * then run as a part. An aggregate, a sort with a limit, or a limit above those is split into a
- * partial and a final form. The result has the same rows in the same order. Pure.
+ * Moves each gather of a finished plan above the operators that need only one vgroup's rows. The
+ * vnodes then run those operators as a *part*; `derive.ts` has the rules and an example. An
+ * aggregate, a sort with a limit, or a limit above them is split into a partial and a final form.
+ * The result has the same rows in the same order. Pure.
  */
 import type { Precision } from '@tdnode/common';
 import type { Fragment, PartialAggregate, PlanPart } from '@tdnode/contracts';
@@ -27,10 +28,13 @@ import { unlessOff } from '../tuning/rule-switches.ts';
 
 const NO_LIMIT: RowLimit = { limit: undefined, offset: 0 };
 
-/** A plan with parts, which is right only as long as the answers to its questions are. */
+/**
+ * A plan with parts. It is correct only while the tags in `questions` keep the spans that were
+ * found for them.
+ */
 export interface DistributedPlan {
   readonly plan: QueryPlan;
-  /** Those that have parts. */
+  /** The gathers of the plan that have parts. */
   readonly gathers: readonly Gather[];
   readonly questions: readonly TagQuestion[];
 }
@@ -44,7 +48,10 @@ export function distribute(plan: QueryPlan, lookUp: SpanLookup): DistributedPlan
   return unlessOff('distribute', { plan: { ...plan, root }, gathers, questions });
 }
 
-/** False if `distribute` would find nothing. It is a quick test, which most short queries fail. */
+/**
+ * A quick check that spares most short queries the call of `distribute`: false if the plan has no
+ * operator that could move into the vnodes.
+ */
 export function hasWorkToMove(node: PhysicalNode): boolean {
   if (node.kind === 'gather') return retainsValues(node.merge);
   if (node.kind === 'project' || (node.kind === 'limit' && node.keys.length === 0))
@@ -97,7 +104,10 @@ class Distributor {
     );
   }
 
-  /** Each vgroup sends as many rows and groups as the limit skips and takes. */
+  /**
+   * Splits a limit. For `limit 10 offset 5`, each vgroup sends up to 15 rows, and the coordinator
+   * applies the original limit. A limit on groups is split in the same way.
+   */
   #splitLimit(node: Limit): Limit | undefined {
     const rows = distributionOf(node.input, this.#inOrder);
     if (rows === undefined) return undefined;
@@ -112,7 +122,10 @@ class Distributor {
     return input && { ...node, input };
   }
 
-  /** The gather that replaces a node, unless that is not worthwhile. */
+  /**
+   * Returns the gather that replaces a node by running `rows` in the vnodes, or undefined if that
+   * is not worthwhile.
+   */
   #gather(
     rows: Distribution | undefined,
     { columns }: PhysicalNode,
@@ -121,7 +134,8 @@ class Distributor {
     if (rows === undefined || !isWorthwhile(rows, partial !== undefined)) return undefined;
     this.questions.push(...rows.questions);
     const { source, operators, sortedBy } = rows;
-    // Sorts fill their memory and keep it until the end, all at the same time.
+    // The sorts of all vgroups run at the same time, and each keeps its memory until the end. So
+    // each gets only a share of the query's budget.
     const sorts = operators.some(
       (one) => one.kind === 'sort' && (one.limit ?? Infinity) > FEW_TOP_ROWS.value,
     );
@@ -134,7 +148,8 @@ class Distributor {
       precision: this.#precision,
       memoryShare: sorts ? 1 / Math.min(MAX_MEMORY_SHARES.value, source.targets.length) : 1,
     } as const;
-    // The vgroups of a dnode share one request if they have the very same part.
+    // Targets with the same fragment get the same part object, so that the vgroups of one dnode can
+    // share a request.
     const parts = new Map<Fragment, PlanPart>();
     const targets = source.targets.map(({ vgId, fragment }) => {
       if (!parts.has(fragment)) parts.set(fragment, { source: fragment, ...common });

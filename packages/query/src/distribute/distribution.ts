@@ -7,19 +7,25 @@ import type { SpanLookup, TagQuestion, TagSpan } from './tag-spans.ts';
 /** A tag or the name of the table that a row comes from. */
 export type TableKey = Extract<GroupKey, { kind: 'tag' | 'tbname' }>;
 
-/** The rows of a node, as each vgroup can produce its share of them. */
+/**
+ * Describes how each vgroup computes its share of a node's rows: it runs the fragment of `source`,
+ * and then `operators`.
+ */
 export interface Distribution {
   readonly source: Gather;
   readonly operators: readonly PartOperator[];
   /** The node's columns, followed by those that only `sortedBy` needs. */
   readonly columns: readonly PlanColumn[];
-  /** For each column, what it tells of the row's table. */
+  /** For each column, the tag or table name that it contains; undefined for any other column. */
   readonly tableKeys: readonly (TableKey | undefined)[];
-  /** Interleaving the vgroups by these columns restores the node's order. Empty: one follows the other. */
+  /**
+   * The gather restores the node's order by merging the vgroups' rows on these columns. If there
+   * are none, it concatenates the vgroups.
+   */
   readonly sortedBy: readonly SortColumn[];
   /** Whether the rows of each table are contiguous. */
   readonly isByTable: boolean;
-  /** The tags on whose spans this depends. */
+  /** The questions about tags whose answers this distribution relies on. */
   readonly questions: readonly TagQuestion[];
 }
 
@@ -34,7 +40,10 @@ export function isSameKey(a: TableKey | undefined, b: TableKey | undefined): boo
   return a !== undefined && b?.kind === 'tbname';
 }
 
-/** How far the rows with equal keys reach, and the question whose answer says so, if any. */
+/**
+ * Returns the span of `keys`: whether rows with equal keys lie in one table, in one vgroup, or
+ * anywhere. `questions` has the question that was put to `lookUp`, if one was needed.
+ */
 export function spanOfKeys(
   source: Gather,
   keys: readonly (TableKey | undefined)[],

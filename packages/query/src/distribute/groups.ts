@@ -7,7 +7,7 @@ import { typeOf } from '../exec/aggregate/partials.ts';
 import type { PlanColumn } from '../types/metadata.ts';
 import { isSameKey, type Distribution, type TableKey } from './distribution.ts';
 
-/** The size that is assumed for a key that only orders rows. */
+/** The size that is assumed for a group key that is added to the output only to order the rows. */
 const HIDDEN_KEY_BYTES = 256;
 
 type GroupKeys = readonly (TableKey | undefined)[];
@@ -17,7 +17,10 @@ interface AggregateResult {
   readonly columns: readonly PlanColumn[];
 }
 
-/** The order of groups that are sorted by their keys. No two vgroups have the same table name. */
+/**
+ * Returns the sort order of groups that are sorted by their keys. It ends at `tbname`, since no two
+ * vgroups have the same table name, and later keys would break no tie between them.
+ */
 export function groupOrderOf({ order }: AggregateMerge, keys: GroupKeys): SortColumn[] {
   if (order.groups === 'appearance' || order.isFree === true) return [];
   const name = keys.findIndex((key) => key?.kind === 'tbname');
@@ -25,7 +28,10 @@ export function groupOrderOf({ order }: AggregateMerge, keys: GroupKeys): SortCo
   return deciding.map((_, column) => ({ column, descending: order.groups === 'descending' }));
 }
 
-/** The order of groups that appear as their input has them. Undefined if their keys cannot express it. */
+/**
+ * Returns the sort order of groups that are returned in the order of their first input rows.
+ * Undefined if the input is sorted by a column that is not a group key.
+ */
 export function orderOfTables(input: Distribution, keys: GroupKeys): SortColumn[] | undefined {
   const order = input.sortedBy.map((sortKey) => ({
     ...sortKey,
@@ -34,7 +40,10 @@ export function orderOfTables(input: Distribution, keys: GroupKeys): SortColumn[
   return order.every(({ column }) => column >= 0) ? order : undefined;
 }
 
-/** The aggregate with the keys of `order` among its outputs, and what is known of its rows. */
+/**
+ * Adds the keys of `order` to the aggregate's outputs where they are missing. Returns that
+ * aggregate as `result`, with the fields of a `Distribution` that describe its rows.
+ */
 export function groupsInOrder(
   aggregate: AggregateResult,
   keys: GroupKeys,

@@ -1,12 +1,16 @@
-/** The questions about tags whose answers can spare a series check its plan, which reads rows. */
+/**
+ * Builds the questions about tags that can replace a series check, which finds out whether a group
+ * contains more than one table. The check's own plan reads rows; these read only tags.
+ */
 import type { Condition } from '@tdnode/contracts';
 import { listedValues, onlyTag } from '../operators/listed-values.ts';
 import type { QueryPlan } from '../physical/nodes.ts';
 import type { TagQuestion } from './tag-spans.ts';
 
 /**
- * If these tags tell the tables apart, each group of a check's plan has one table at most. Undefined
- * if the plan does more than aggregate a scan.
+ * Returns the question about the tags by which a check's plan groups. If no two tables have the
+ * same values of them, each group has at most one table. Undefined if the plan does more than
+ * aggregate a scan.
  */
 export function groupTagsOf({ root }: QueryPlan): TagQuestion | undefined {
   if (root.kind !== 'gather' || root.merge.kind !== 'aggregate') return undefined;
@@ -15,8 +19,9 @@ export function groupTagsOf({ root }: QueryPlan): TagQuestion | undefined {
 }
 
 /**
- * The question's tags, and those that its filter compares with one value. If they tell all tables of
- * its vgroups apart, the answer to the question is yes, whatever those values are.
+ * Returns the question's tags, plus the tags that its filter fixes to one value. For
+ * `where site = 'a' group by dev`, those are `dev` and `site`. If no two tables of the vgroups
+ * agree in both, then `dev` identifies a table within any one site.
  */
 export function identifyingTagsOf({ table, targets, tags }: TagQuestion): TagQuestion['tags'] {
   const { filter } = targets[0]!.fragment;

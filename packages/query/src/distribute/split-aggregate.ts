@@ -18,7 +18,10 @@ export interface SplitAggregate {
   readonly partial: PartialAggregate;
 }
 
-/** Undefined if the result could differ, if only in which of two equal rows a selector takes. */
+/**
+ * Returns undefined if splitting could change the result, even if only in which of two tied rows a
+ * selector such as `max` takes.
+ */
 export function splitAggregate(node: Aggregate, lookUp: SpanLookup): SplitAggregate | undefined {
   const input = inputOf(node, lookUp);
   if (input === undefined) return undefined;
@@ -27,7 +30,8 @@ export function splitAggregate(node: Aggregate, lookUp: SpanLookup): SplitAggreg
   const fragment = { ...node.fragment, pieces: { bytes, order: undefined } };
   if (!followsAppearance(node.merge) || (time === undefined && input.sortedBy.length === 0))
     return { input, partial: { fragment, time, firstOf: undefined } };
-  // States that are interleaved by their first rows make the groups appear as those rows would.
+  // Groups are returned in the order of their first rows. So each state carries the sort key of its
+  // first row, and the gather merges the states on that key.
   const firstOf = input.sortedBy.map(({ column }) => column);
   const width = stateColumnsOf(fragment);
   const sortedBy = [{ descending: false }, ...input.sortedBy].map((key, i) => ({
@@ -44,7 +48,8 @@ function inputOf(node: Aggregate, lookUp: SpanLookup): Distribution | undefined 
     return distributionOf(node.input, { keepsOrder: isByAppearance, lookUp });
   if (partitioning !== undefined || time === undefined) return undefined;
   const input = distributionOf(node.input, { keepsOrder: true, lookUp });
-  // Ties go to the first state, which has the first row if one vgroup follows the other.
+  // The merge resolves a tie in favour of the state that arrives first. That state has the earlier
+  // row only if the vgroups are concatenated, that is, if `sortedBy` is empty.
   if (!isByAppearance)
     return takesRowsAsGiven(fragment) && input?.sortedBy.length === 0 ? input : undefined;
   const decidesByTime = fragment.functions.every(({ name }) => {
@@ -55,7 +60,10 @@ function inputOf(node: Aggregate, lookUp: SpanLookup): Distribution | undefined 
   return decidesByTime ? partitioned(input, keyPositionsOf(node), lookUp) : undefined;
 }
 
-/** Its window, if any, is an interval, since others need a partitioning. */
+/**
+ * Returns the number of columns of an aggregate's partial states. A window takes one: it is always
+ * an interval here, since other windows need a partitioning and are not split.
+ */
 function stateColumnsOf({ groupBy, window, functions, companions }: AggregateShape): number {
   const states = functions.reduce((sum, call) => sum + partialColumnsOf(call), 0);
   return groupBy.length + (window === undefined ? 0 : 1) + states + companions.length;

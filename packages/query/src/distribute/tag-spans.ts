@@ -1,4 +1,6 @@
-/** Finds out from the vnodes whether tags tell tables apart, or at least vgroups. */
+/**
+ * Finds the span of some tags by listing their values in the vnodes. `derive.ts` has an example.
+ */
 import { SqlType, ticksPerSecond } from '@tdnode/common';
 import { NO_INPUT, type Condition, type Fragment, type GroupKey } from '@tdnode/contracts';
 import { KeyTable } from '../operators/key-table.ts';
@@ -11,7 +13,10 @@ import {
   ROWS_PER_COMPARED_TABLE,
 } from '../tuning/thresholds.ts';
 
-/** All vgroups together list the tags of at most this many times the tables that are compared. */
+/**
+ * The vgroups together list at most this many times `MAX_COMPARED_TABLES` tables. Each may list
+ * more than an even share, because tables can be spread unevenly.
+ */
 const LISTED_FACTOR = 4;
 
 /** The rows with equal values lie in one table, in one vgroup, or anywhere. */
@@ -26,7 +31,10 @@ export type SpanLookup = (question: TagQuestion) => TagSpan;
 
 type Settings = Pick<QueryPlan, 'precision' | 'memoryBudgetBytes'>;
 
-/** The span, or `any` if the tables have too few rows for the answer to pay. */
+/**
+ * Returns the span, or `any` if finding it would cost more than it saves: there are too many
+ * tables, or too few rows per table.
+ */
 export function* findUsefulSpan(question: TagQuestion, settings: Settings): PlanSteps<TagSpan> {
   const tables = yield* countOf('tables', question, settings);
   if (tables > MAX_COMPARED_TABLES.value) return 'any';
@@ -36,11 +44,15 @@ export function* findUsefulSpan(question: TagQuestion, settings: Settings): Plan
   )
     return 'any';
   const span = yield* findSpan(question, settings);
-  // One vnode would hold all rows at once, which the coordinator does as quickly.
+  // With a single vgroup, one vnode would have to buffer all the rows, which is no faster than
+  // doing so in the coordinator.
   return span === 'vgroup' && question.targets.length === 1 ? 'any' : span;
 }
 
-/** Whether no two tables have the same values of the tags. False if that takes more than `maxTables` to tell. */
+/**
+ * Whether no two tables have the same values of the tags. Also false if that would mean comparing
+ * more than `maxTables` tables.
+ */
 export function* tellsTablesApart(
   question: TagQuestion,
   settings: Settings,
@@ -114,7 +126,7 @@ function tagsPlan(
   return planOf({ kind: 'gather', table, targets, merge: { kind: 'concat' }, columns }, settings);
 }
 
-/** Counts the tables, or their rows in the time range, which block statistics tell. */
+/** Counts the tables, or their rows in the time range. Rows are counted from block statistics. */
 function* countOf(
   counted: 'tables' | 'rows',
   { table, targets }: TagQuestion,

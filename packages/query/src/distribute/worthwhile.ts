@@ -1,4 +1,7 @@
-/** Whether a part saves more than it costs. Without one, a short query has the coordinator's fast path. */
+/**
+ * Decides whether running operators in the vnodes saves more than it costs. The cost matters for
+ * short queries, which take a faster path in the coordinator if they have no part.
+ */
 import type { PartOperator } from '@tdnode/contracts';
 import type { Distribution } from './distribution.ts';
 import { retainsValues } from '../physical/aggregate-shape.ts';
@@ -12,13 +15,16 @@ export function isWorthwhile(
   const has = (kind: PartOperator['kind']): boolean => operators.some((one) => one.kind === kind);
   const hasTop = operators.some((one) => one.kind === 'sort' && one.limit !== undefined);
   if (isAggregated || has('aggregate') || hasTop) return true;
-  // Rows are better sent before they multiply.
+  // A join or sequence that multiplies rows would make the vnodes send more, unless a filter
+  // removes rows too.
   if (operators.some(multipliesRows) && !has('filter')) return false;
   const computes = has('window') || has('hashJoin');
-  // One table keeps one core busy wherever it is read, so only fewer rows are a gain.
+  // A single table is processed by one core wherever that happens, so a part helps only if a filter
+  // reduces the rows that are sent.
   if (table.kind !== 'stable') return computes && has('filter');
   if (computes || has('filter') || retainsValues(merge)) return true;
-  // The remaining operators only pay by running side by side, and cost less than a question.
+  // The remaining operators gain only from running in several vgroups in parallel, and that gain is
+  // smaller than the cost of asking for a span.
   if (targets.length === 1 || questions.length > 0) return false;
   if (merge.kind !== 'aggregate') return has('sort');
   const limitsGroups = operators.some((one) => one.kind === 'limit' && one.keys.length > 0);

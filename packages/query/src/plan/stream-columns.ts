@@ -88,7 +88,8 @@ export function basicLayout(input: LayoutInput): StreamLayout {
     ...trailing,
   ]);
   const [start, ...others] = columnsOf(branch);
-  // The window's start has its alias, unless a result or tag has that name, and otherwise `ts`.
+  // The column of the window's start is named by its alias, or `ts` if it has none or a result or
+  // tag has that name.
   const alias = written.items.find(({ expression }) => windowPartOf(expression) === 'start')?.alias;
   const isTaken = others.some(
     ({ name }) => plainColumnName(name) === plainColumnName(alias ?? 'ts'),
@@ -175,7 +176,10 @@ function columnNames(input: LayoutInput, results: readonly PlanColumn[]): readon
   return [usual.find((name) => !taken.has(name)) ?? '_wstart_1', ...names];
 }
 
-/** A string column is widened instead, so only a type that differs needs a cast. */
+/**
+ * Casts the results whose type differs from that of their listed column. A different length needs
+ * no cast, because a string column is widened.
+ */
 function convertedResults(
   { options, target }: LayoutInput,
   results: readonly SelectItem[],
@@ -196,7 +200,7 @@ function convertedResults(
   });
 }
 
-/** A listed tag keeps its declared length too. */
+/** Casts the tags whose type or length differs from that of their listed tag. */
 function convertedTags(
   { options, target, partitions }: LayoutInput,
   trailing: readonly SelectItem[],

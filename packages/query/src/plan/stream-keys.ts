@@ -31,7 +31,8 @@ export function planKeys(...query: Parameters<typeof bindKeys>): KeysOf {
       keysOf ??= bindKeys(...query);
       return keysOf(table);
     } catch (error) {
-      // Such a table made the select fail too, and its drop must end that.
+      // A table whose keys fail to evaluate has made the query's select fail too. Its drop must end
+      // that failure, so the error is not thrown here.
       if (error instanceof TaosError) return 'unknown';
       throw error;
     }

@@ -6,9 +6,14 @@ import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import { MIN_TIME } from '../types/all-time.ts';
 import { bucketsOfKeys } from './computed-keys.ts';
 
-/** A zone's offset lasts longer than this, so samples this far apart see each one. */
+/**
+ * The distance between the times at which alignment is tested. A time zone keeps each offset for
+ * longer than this, so every offset is sampled.
+ */
 const SAMPLE_MS = 28 * MS_PER_DAY;
-/** Consecutive windows per sample. Two that are aligned show that their distance is too. */
+/**
+ * Consecutive windows that are tested per sample. If two are aligned, so is the step between them.
+ */
 const SAMPLE_WINDOWS = 2;
 
 const known = new BoundedCache<string, number>(1024);
@@ -52,7 +57,10 @@ function windowsAlignedFrom(
   return from;
 }
 
-/** Sliding months may end on any day, which samples would not show. */
+/**
+ * Replaces sliding calendar windows with windows of one day. They can end on any day, which two
+ * windows per sample would not reveal.
+ */
 function regularOf(query: IntervalWindow): IntervalWindow {
   if (query.kind !== 'calendar' || query.step === undefined) return query;
   const { zone, precision } = query;

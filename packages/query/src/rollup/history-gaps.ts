@@ -23,10 +23,13 @@ export interface HistoryFacts extends Pick<PlanEnvironment, 'now' | 'precision'>
   readonly removedBefore: RemovedBefore;
 }
 
-/** History that a read cannot take from a rollup. */
+/** A part of the queried history that may be missing from the result. */
 export interface HistoryGap {
   readonly rollup: RollupMeta;
-  /** The read lacks it only if the rollup has a window that starts in this range. Undefined: in any case. */
+  /**
+   * If set, the result is incomplete only if the rollup has a window that starts in this range. If
+   * undefined, it is incomplete in any case.
+   */
   readonly starts: TimeRange | undefined;
   readonly reason: string;
 }

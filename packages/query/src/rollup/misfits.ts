@@ -8,7 +8,7 @@ export interface Misfit {
   readonly remedy: string;
 }
 
-/** Those that follow from the query alone. */
+/** The reasons that depend on the query alone, and not on the rollup. */
 export const MISFITS = {
   singleRows: {
     reason: 'it needs single rows',

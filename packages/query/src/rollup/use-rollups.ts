@@ -1,7 +1,7 @@
 /**
- * The planner's rule for rollups: it names, in each aggregate fragment, those that can answer it.
- * It runs on the finished plan, because a rollup's progress changes while a cached plan does not.
- * The vnode decides for each window whether its state is current.
+ * The planner's rule for rollups: it lists in each aggregate fragment the rollups that can answer
+ * it. It runs on the finished plan, because a rollup's progress changes while a cached plan does
+ * not. The vnode decides for each window whether its state is current.
  */
 import { isFloatType, timeArithmetic } from '@tdnode/common';
 import { BUILD_LEVEL, type Fragment, type RollupMeta, type RollupRead } from '@tdnode/contracts';
@@ -122,7 +122,10 @@ function oldestStatesFor(
   return statesFor(fragment, table, rollup, featureLevel);
 }
 
-/** Tells the vnode how to recognize the windows in which a column has no value to give. */
+/**
+ * Adds what the vnode needs to recognize a window whose stored state is unusable: `from` for a
+ * state that was added later, and the count that tells an overflowed sum from an empty one.
+ */
 function withChecks(
   columnsByCall: RollupRead['states'],
   fragment: ScanFragment,
@@ -183,14 +186,17 @@ function withRollups(target: PlanTarget, candidates: readonly Candidate[]): Plan
     return isBeforeBase ? { ...read, base: base! } : read;
   });
   if (rollups.length === 0) return target;
-  // It no longer equals the other fragments of its cached plan.
+  // `shape` is removed, since this fragment differs from the others of its cached plan.
   const { shape: _shape, pieces, ...own } = fragment;
   // States and raw rows are read one after the other, so a table's windows come in no order.
   const unordered = pieces && { pieces: { ...pieces, order: undefined } };
   return { vgId, fragment: { ...own, ...unordered, windowLimit: undefined, rollups } };
 }
 
-/** A query for current values has no lower bound, and yet does not ask for expired times. */
+/**
+ * Whether a fragment asks only for the latest rows, as `last` does. It has no lower bound on time,
+ * but must not be warned about expired history.
+ */
 function readsNewestRows(fragment: ScanFragment, now: number): boolean {
   if (fragment.scan.to < now) return false;
   if (fragment.kind === 'rows')

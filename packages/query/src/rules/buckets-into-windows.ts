@@ -21,17 +21,21 @@ import { MIN_TIME } from '../types/all-time.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
 import type { Rule } from './rule.ts';
 
-/** What tells the times that stored rows can have. */
+/** The settings that bound the times of stored rows. */
 export type History = Pick<PlanEnvironment, 'now' | 'historyDays'>;
 
 const LONGEST_MONTH_MS = 31 * MS_PER_DAY;
-/** Later changes of clocks repeat those of these days. */
+/**
+ * Buckets and windows are compared this far into the future. Later changes of clocks only repeat
+ * those of these days.
+ */
 const FUTURE_DAYS = 2 * 366;
 
 /** The rule for tables with this history. */
 export function bucketsIntoWindows(history: History): Rule {
   return (node, exprs) => {
-    // Only stored rows are known to have a time, and one within the history.
+    // The rule needs a scan as input: only stored rows are known to have a time that is not NULL
+    // and lies within the history.
     if (node.kind !== 'aggregate' || node.input.kind !== 'scan') return undefined;
     const time = fieldOfScan(node.input, 'time');
     if (time === undefined) return undefined;
@@ -55,7 +59,8 @@ function windowsOf(
   const nowMs = times.toMs(now);
   const longestMs = buckets.grid.widthMs + buckets.grid.months * LONGEST_MONTH_MS;
   const fromMs = nowMs - historyDays * MS_PER_DAY - longestMs;
-  // A window's start is a stored time, and those end sooner than the results of functions.
+  // A window's start must be a valid stored time, whose range is narrower than that of a function's
+  // result.
   if (times.fromMs(fromMs) <= MIN_TIME) return undefined;
   return windowsOfBuckets(buckets, { fromMs, toMs: nowMs + FUTURE_DAYS * MS_PER_DAY }, precision);
 }
@@ -65,14 +70,17 @@ function takesWindows(node: AggregateNode, scan: ScanNode, time: Expr): boolean 
   const { keys, calls, companions, window, interp, order } = node;
   if (window !== undefined || interp !== undefined) return false;
   const definitions = calls.map(({ name }) => findFunction(name)!);
-  // In windows, these also use the time between the rows of neighbours.
+  // With windows, such functions also use the rows of neighbouring windows, which they do not with
+  // a key.
   if (definitions.some((one) => one.order === 'adjacent' || one.consecutive === 'spans'))
     return false;
-  // A subquery has given the rows another time, by which these calls go.
+  // If a subquery has made another column the time, calls that depend on the order of rows use that
+  // column, and windows would change it.
   if (node.time !== time && (companions.length > 0 || !definitions.every(ignoresOrder)))
     return false;
   if (order.groups !== 'appearance') return true;
-  // Groups appear in the order of time, unless values of rows or a subquery's order decide.
+  // The groups must keep the order of their first rows. Windows come in time order, which is the
+  // same unless another key depends on row values, or a subquery sorts by something else.
   const keysOfRows = keys.filter(({ expr }) => !isPerTable(scan, expr));
   if (keysOfRows.length > 1) return false;
   return scan.order === undefined || (scan.order.expr === time && keys.length === 1);
@@ -105,7 +113,8 @@ function withWindows(
     order: { ...node.order, windowsDescending: descending },
   };
 
-  // Windows come after all keys. A stable sort puts them before those that followed the bucket.
+  // An aggregate sorts by all keys and then by window. If the bucket was not the last key, a stable
+  // sort restores the original order.
   const position = node.keys.indexOf(key);
   const leading = [...node.keys.slice(0, position).map(({ field }) => field), start];
   const isInOrder = isByAppearance || position === node.keys.length - 1;

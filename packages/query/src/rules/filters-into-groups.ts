@@ -77,9 +77,11 @@ export function filtersIntoGroups(node: AggregateNode, exprs: Exprs): GroupsByVa
     listed.length >= (isByTable ? MANY_PIVOT_VALUES.value : MANY_PIVOT_VALUES_BY_ROWS.value);
   const label = newField(subject.name, subject);
   if (scan === undefined) {
-    // Such an input can be read only once, and has no statistics to gain.
+    // An input that is not a scan with the subject as its tag can be read only once, and gains
+    // nothing from statistics. So it must need a single aggregate, with many values.
     if (sets.length > 1 || rest.length > 0 || !hasManyValues) return undefined;
-    // A key from the rows would cut their series, and the first windows are known only by table.
+    // A key that depends on row values would split the series that `lookBack` follows, and
+    // `windowLimit` can be applied only table by table.
     if ((node.lookBack ?? node.windowLimit) !== undefined) return undefined;
     return { label, cells, parts: [partOfRows(node, sets[0]!, subject, label, exprs)] };
   }
@@ -126,7 +128,8 @@ function subjectOf({ calls }: AggregateNode, exprs: Exprs): Field | undefined {
 }
 
 function filterOf({ name, input }: AggregateCall, exprs: Exprs): FilteredInput | undefined {
-  // To such a function, a row that a `case` has made NULL still counts.
+  // A function that sees NULLs is not filtered by a `case`: the rows that it makes NULL still
+  // count.
   return input === undefined || findFunction(name)!.seesNull ? undefined : filterIn(input, exprs);
 }
 
@@ -235,7 +238,9 @@ function partOfRows(
   return { node: { ...node, keys, calls: own }, tables: undefined };
 }
 
-/** Without its filter, the value in the last of all rows is `last_row` again. */
+/**
+ * Turns `valueAtLast` back into `last_row` if, without its filter, it selects the last of all rows.
+ */
 function unpacked(call: AggregateCall, scan: ScanNode): AggregateCall {
   const { name, input } = call;
   if (name !== valueAtLast.name || input?.kind !== 'call' || input.name !== 'row value')
@@ -251,7 +256,8 @@ function unpacked(call: AggregateCall, scan: ScanNode): AggregateCall {
 /** A call that cannot fail, for an aggregate of which only the groups matter. */
 function groupFinder({ calls, keys, window, time }: AggregateNode, scan: ScanNode): AggregateCall {
   const ofRollup = calls.find((call) => scan.table.rollupIntervals && mayBeStored(call));
-  // The same rollup then has the groups whose rows have expired.
+  // Use a call that the rollup stores, so that it also finds the groups whose raw rows have
+  // expired.
   if (ofRollup !== undefined)
     return findFunction(ofRollup.name)!.splits === 'sum'
       ? { ...ofRollup, name: sumOrNull.name }

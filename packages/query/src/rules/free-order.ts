@@ -56,7 +56,10 @@ function inAnyOrder(node: LogicalNode): LogicalNode | undefined {
   }
 }
 
-/** The input of a sort may be free already, because of that sort. */
+/**
+ * Removes a sort. Its input may already be in free order, because `freeOrderBelowSort` has run on
+ * that sort.
+ */
 function withoutSort(input: LogicalNode): LogicalNode | undefined {
   return input.kind === 'aggregate' && input.order.isFree === true ? input : inAnyOrder(input);
 }
@@ -64,7 +67,8 @@ function withoutSort(input: LogicalNode): LogicalNode | undefined {
 function gainsFromAnyOrder(node: AggregateNode): boolean {
   const { input, keys, order } = node;
   if (order.isFree === true || !hasIndependentSlots(node)) return false;
-  // Groups by tags are sorted in the vnodes, which lets their states skip the merge.
+  // Groups by tags alone keep their order: the vnodes sort them, which lets their states skip the
+  // merge.
   return keys.some(({ expr }) => input.kind !== 'scan' || !isPerTable(input, expr));
 }
 

@@ -132,7 +132,8 @@ class JoinOrder {
     const largest = trees.reduce((a, b) =>
       rowsOf(b.node) > LARGER_INPUT_FACTOR.value * rowsOf(a.node) ? b : a,
     );
-    // Neither side of a merge join is held, so they stay as written.
+    // A join on time is a merge join, which holds neither side in memory, so its inputs stay as
+    // written.
     return largest === first || this.#linksTo(first, [largest])[0] === Link.time ? first : largest;
   }
 
@@ -163,7 +164,8 @@ class JoinOrder {
       link = linkOf(joined('inner', tree.node, other.node, condition), this.#exprs);
       this.#links.set(condition, link);
     }
-    // All joins but nested loops are fast on small inputs, so none is worth a change of order.
+    // Without sizes, the inputs are small. All joins but nested loops are fast on those, so all
+    // links from `period` on count as equal.
     return this.#rowsOf === undefined ? Math.min(link, Link.period) : link;
   }
 

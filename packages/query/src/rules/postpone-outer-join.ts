@@ -1,7 +1,8 @@
 /**
- * Moves a left join above the inner join that follows it, if its left input has tables that no
- * condition ties yet. In `from a, b left join c on …, fact`, it is `fact` that ties `a` to `b`, and
- * only inner joins that are adjacent can change their order.
+ * Moves a left join above the inner join that follows it, if its left input is a cross product. In
+ * `from a, b left join c on …,
+ * fact`, only the conditions on `fact` connect `a` and `b`. `orderJoins` can reorder only adjacent
+ * inner joins, so the left join must get out of their way.
  */
 import { fieldsIn } from '../logical/expr.ts';
 import type { LogicalNode } from '../logical/nodes.ts';

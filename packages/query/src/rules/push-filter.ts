@@ -38,7 +38,8 @@ export const pushFilter: Rule = (node, exprs) => {
     }
     case 'set': {
       if (isVolatile(condition)) return undefined;
-      // Only the result of a union has all rows of its inputs.
+      // A union returns every row of its inputs, so the whole condition can move. Below `except` or
+      // `intersect` it would also see rows that the result lacks, and might fail on those.
       const [pushed, kept] =
         input.operator === 'union'
           ? [[condition], []]
@@ -51,7 +52,8 @@ export const pushFilter: Rule = (node, exprs) => {
       return filtered({ ...input, inputs }, kept, exprs);
     }
     case 'aggregate': {
-      // Such a series may span tables and groups.
+      // The series that `lookBack` follows may then span tables and groups, so removing one group
+      // could change the results of another.
       if (input.lookBack !== undefined && !input.followsTables) return undefined;
       // Functions of consecutive rows would see other neighbours, unless whole tables are left out.
       const usesNeighbours = (input.lookBack ?? input.interp) !== undefined;
@@ -67,7 +69,8 @@ export const pushFilter: Rule = (node, exprs) => {
       }));
     }
     case 'fill':
-      // An open range ends with the last row of any group, and without keys no group can go missing.
+      // A fill with an open range ends at the last row of any group, which a filter could remove. A
+      // fill without keys has no groups for a filter to remove.
       if (input.range.isOpen || input.keys.length === 0) return undefined;
       return belowKeys(node, input.keys, exprs, (pushed) => ({
         ...input,

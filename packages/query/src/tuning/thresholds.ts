@@ -38,13 +38,18 @@ export const ASSUMED_GROUP_ROWS = new Threshold(10, 1, 1_000_000);
 export const ASSUMED_TABLE_ROWS = new Threshold(1000, 1, 1_000_000);
 /** The inputs of a join change places only if one has this many times the rows of the other. */
 export const LARGER_INPUT_FACTOR = new Threshold(2, 1, Infinity);
-/** More keys or periods of a known input filter the other input only by their range. */
+/**
+ * With more keys or periods than this, a known input filters the other input only by their range.
+ */
 export const MAX_FILTER_KEYS = new Threshold(1024, 0, Infinity);
 /** The most bytes of keys and times that an asof join sends to a scan: half of a small message. */
 export const MAX_NEAR_BYTES = new Threshold(2 * MIB, 0, 2 * MIB);
 /** All pairs of a join's inequalities are tried as periods, so only this many per direction count. */
 export const MAX_INEQUALITIES = new Threshold(16, 0, Infinity);
-/** Testing each right row against this many left rows is cheaper than sorting the right rows. */
+/**
+ * Up to this many left rows, testing each right row against all of them is cheaper than sorting the
+ * right rows.
+ */
 export const FEW_LEFT_ROWS = new Threshold(4, 0, Infinity);
 
 // Other choices of the planner
@@ -57,9 +62,9 @@ export const MANY_PIVOT_VALUES = new Threshold(8, 0, Infinity);
 export const MANY_PIVOT_VALUES_BY_ROWS = new Threshold(16, 0, Infinity);
 /** The most sets of values that have different aggregates. Each set takes a scan. */
 export const MAX_PIVOT_SCANS = new Threshold(8, 0, Infinity);
-/** A tag is compared with fewer values one by one, which needs no program. */
+/** With fewer values than this, a tag is compared with each in turn, which needs no program. */
 export const MIN_LISTED_TAG_VALUES = new Threshold(64, 2, Infinity);
-/** The same for a computed value, each test of which is a program. */
+/** The same for a computed value. It is lower, because each comparison then is a program. */
 export const MIN_LISTED_COMPUTED_VALUES = new Threshold(4, 2, Infinity);
 /** The tag values that are looked up to choose vgroups. More are in nearly every vgroup anyway. */
 export const MAX_VGROUP_LOOKUPS = new Threshold(2048, 0, Infinity);
@@ -67,26 +72,38 @@ export const MAX_VGROUP_LOOKUPS = new Threshold(2048, 0, Infinity);
 export const MAX_TOP_ROWS = new Threshold(131_072, 0, 1_000_000_000);
 /** A `values` list of rows up to this width is one batch, not one for each row. */
 export const MAX_NARROW_ROW_BYTES = new Threshold(1024, 0, Infinity);
-/** The planner does without a larger result, unless the statement cannot run without it. */
+/**
+ * The largest result of a query that the planner runs for itself. It plans without a larger one,
+ * unless the statement needs it.
+ */
 export const MAX_PLANNER_RESULT_BYTES = new Threshold(4 * MIB, 0, Infinity);
 
 // Where a plan runs
 
 /** The most bytes of a join's small input that are sent to the vgroups. */
 export const MAX_SENT_INPUT_BYTES = new Threshold(4 * MIB, 0, 4 * MIB);
-/** A vnode fills no longer group, because it cannot pause within one and writes would wait. */
+/**
+ * The most windows of a group that a vnode fills. It cannot pause within a group, so writes would
+ * wait for a longer one.
+ */
 export const MAX_FILLED_WINDOWS = new Threshold(131_072, 0, Infinity);
-/** With more shares, the sorts of a plan's parts would get too little memory each. */
+/**
+ * The sorts of a plan's parts divide the memory into at most this many shares, so that each gets
+ * enough.
+ */
 export const MAX_MEMORY_SHARES = new Threshold(8, 1, Infinity);
-/** A sort that keeps no more rows needs little memory. */
+/** A sort whose limit is at most this needs little memory. */
 export const FEW_TOP_ROWS = new Threshold(32_768, 0, Infinity);
-/** The tags of this many tables are compared, however few their rows are. */
+/** Up to this many tables, the span of their tags is looked up however few rows they have. */
 export const FEW_COMPARED_TABLES = new Threshold(256, 0, Infinity);
-/** The tags of more tables are never compared. */
+/** With more tables than this, the span of their tags is never looked up. */
 export const MAX_COMPARED_TABLES = new Threshold(32_768, 0, 1_000_000);
 /** Comparing the tags of a table costs about as much as gathering this many rows. */
 export const ROWS_PER_COMPARED_TABLE = new Threshold(32, 0, Infinity);
-/** Sending and starting a part costs about as much as operators spend on this many bytes. */
+/**
+ * A part whose fragment returns at most this many bytes is not worthwhile: sending and starting it
+ * costs as much as its operators do.
+ */
 export const SMALL_SOURCE_BYTES = new Threshold(64 * KIB, 0, Infinity);
 /** The same limit, as a share of the query's budget. */
 export const SMALL_SOURCE_SHARE = new Threshold(1 / 512, 0, 1);
@@ -102,9 +119,9 @@ export const MAX_SYNCHRONOUS_GROUPS = new Threshold(1024, 0, Infinity);
 export const MAX_LOCAL_PLANNING_UNITS = new Threshold(4_000_000, 1, 1_000_000_000);
 /** A merge of more input, a few ms of work, moves to a merge thread. */
 export const MAX_LOCAL_BYTES = new Threshold(MIB, 0, Infinity);
-/** So does one in which an operator, such as a join, makes more rows. */
+/** A merge also moves there if an operator, such as a join, produces more rows than this. */
 export const MAX_LOCAL_ROWS = new Threshold(32_768, 0, Infinity);
-/** So does one with more inputs. */
+/** A merge also moves there if it has more inputs than this. */
 export const MAX_LOCAL_INPUTS = new Threshold(256, 0, Infinity);
 
 // Scans and filters
@@ -135,7 +152,7 @@ export const MIN_MERGED_VALUES = new Threshold(256, 1, Infinity);
 export const MIN_RUN_VALUES = new Threshold(16, 0, 1_000_000);
 /** Up to this many strings of an `in` list, a search for each is faster than a lookup for each row. */
 export const MAX_SEARCHED_ITEMS = new Threshold(32, 0, 1024);
-/** Fewer rows are looked up in any `in` list. */
+/** With fewer rows than this, each row is looked up in the `in` list, however short that is. */
 export const MIN_SEARCHED_ROWS = new Threshold(64, 1, Infinity);
 /** For fewer rows, a computed vector is a new array, and not one that is borrowed from the kernels. */
 export const MIN_BORROWED_ROWS = new Threshold(16, 1, Infinity);

@@ -51,7 +51,8 @@ const STATE_BYTES = 24;
 const LOOK_UP_UNITS = 40;
 
 /**
- * The state of one running aggregate fragment.
+ * The state of one running aggregate fragment. A *slot* is one pair of group and window; each
+ * function keeps one state per slot.
  *
  * Each block takes the cheapest correct path. If all its rows pass the filter and lie in one window
  * of one group, its statistics are used. Otherwise the selected rows are gathered (`BlockInputs`),
@@ -100,7 +101,7 @@ export class AggregateRun implements SlotStates {
   readonly #pieceBytes: number;
   /** Bytes of values retained by the aggregators and origins. */
   #heldBytes = 0;
-  /** The same, as a share of what may be held until the states are sent. */
+  /** Those bytes as a share of the limit at which the states are sent. */
   #heldShare = 0;
   readonly #inputs = new BlockInputs();
   readonly #stretches = new Stretches();
@@ -185,15 +186,20 @@ export class AggregateRun implements SlotStates {
     if (!this.#hasRowWindows) return true;
     const { pieces, lookBack } = this.fragment;
     if (pieces === undefined || lookBack !== undefined) return false;
-    // The next run takes over the current table's groups, which must be worth the copy.
+    // The next run copies the current table's groups, so a split pays only if there are clearly
+    // more slots than groups.
     return !this.groupsByColumn || this.groups.slots > 2 * this.groups.count;
   }
 
-  /** Whether rows hardly share slots, so that a table beyond the processor's cache would gain nothing. */
+  /**
+   * Whether nearly every row has made a slot of its own. A larger hash table would then combine few
+   * rows, and only outgrow the processor's cache.
+   */
   get #isSparse(): boolean {
     const { slots } = this.groups;
     if (this.#blockSlots === undefined || slots < MAX_SPARSE_SLOTS.value) return false;
-    // Otherwise the coordinator would have to merge the same groups again and again.
+    // If the groups that were sent keep recurring, the run goes on: the coordinator would have to
+    // merge the same groups again and again.
     if ((this.#recurring?.share ?? 0) > MAX_RECURRING_SHARE.value) return false;
     return slots >= SPARSE_SLOT_SHARE.value * this.#groupedRows;
   }
@@ -201,7 +207,7 @@ export class AggregateRun implements SlotStates {
   get #hasOwnSlots(): boolean {
     const { groupBy, pieces, window } = this.fragment;
     if (this.#heldBytes > 0) return true;
-    // Without windows, the states are put in order at the end, for which they must all be there.
+    // Ordered states without windows are sorted at the end, so they cannot be sent early.
     if (pieces?.order !== undefined) return window !== undefined;
     return groupBy.some(({ kind }) => kind === 'tbname');
   }
@@ -242,7 +248,10 @@ export class AggregateRun implements SlotStates {
     return slot;
   }
 
-  /** Whether the `count` windows after that of `slot` have the next numbers. They are created if that is possible. */
+  /**
+   * Whether the `count` windows after that of `slot` have the slot numbers that follow it. If they
+   * do not exist yet, they are created with those numbers where possible.
+   */
   hasNextSlots(slot: number, step: number, count: number): boolean {
     if (this.groups.areConsecutive(slot, step, count)) return true;
     if (!this.groups.appendSlots(slot, step, count)) return false;
@@ -333,9 +342,9 @@ export class AggregateRun implements SlotStates {
   }
 
   /**
-   * Adds some of a block's selected rows, for groups by a column. Each of the `ranges` has one table's
-   * rows or, without windows, those of any tables with the same `groupOf`, which it has for a slot.
-   * Returns the work done, in slice units.
+   * Adds some of a block's selected rows, for groups by a column. Each of the `ranges` has the rows
+   * of one table or, without windows, of any tables with the same `groupOf`. That group is passed
+   * in `ranges.slots`. Returns the work done, in slice units.
    */
   addRangesByColumn(block: ScanBlock, rows: SelectedRows, ranges: SlotRanges): number {
     this.#inputs.open(block, rows);

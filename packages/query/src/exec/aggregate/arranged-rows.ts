@@ -14,8 +14,8 @@ let stretchSlots = NO_INTS;
 let stretchStarts = NO_INTS;
 
 /**
- * The rows of a block, arranged so that those of each slot form one stretch, in which they keep their
- * order. That serves functions which have no loop over a slot for each row, with one call per slot.
+ * The rows of a block, reordered so that those of each slot form one stretch, in which they keep
+ * their order. A function without `addRows` can then take them with one call per slot.
  */
 export class ArrangedRows implements RowRange {
   from = 0;

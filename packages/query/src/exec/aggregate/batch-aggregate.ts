@@ -149,7 +149,8 @@ export class BatchAggregate {
     const rows = this.#finder.find(block);
     const { units } = rows;
     if (rows.count === 0) return units + BLOCK_UNITS;
-    // Rows that are grouped by a column are cut by their times, which do not ascend here.
+    // With groups by a column, windows are cut by searching the rows' times. Those ascend only
+    // within a run, so the runs are needed.
     const needsRuns = this.#isGrouped || (run.groupsByColumn && this.#windows !== undefined);
     if (batch.isWhole && !needsRuns && this.#isInOneWindow(block.tsFirst, block.tsLast))
       return units + run.addBlock(block, rows, this.#groupOf(run, 0), 0);
@@ -255,7 +256,8 @@ export class BatchAggregate {
   }
 
   #lookUpGroup(run: AggregateRun, table: number): number {
-    // Tables mostly come in order. For one that does not, the keys of its neighbours would be wasted.
+    // Tables mostly come in order, so keys are read for many at once. For a table out of order,
+    // only its own key is read.
     if (table < this.#keysFrom) return run.groupOf(this.#sets.tableAt(this.#tids[table]!));
     if (table >= this.#keysFrom + STEP_TABLES.value) {
       this.#keysFrom = table;

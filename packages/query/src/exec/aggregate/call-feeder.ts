@@ -79,7 +79,7 @@ export class CallFeeder {
       const input = this.#inputs.ofCall(call);
       if (this.#aggregators[i]!.addRows?.(input, rows) === true) continue;
       if (this.#keepsRowsOf(i)) {
-        // The kept rows are found by their positions, so these must stay.
+        // `Origins` finds the kept rows by their positions, so the rows must not be reordered.
         const runs = (this.#runs ??= new Stretches());
         runs.cutBySlot(rows);
         this.#addEachStretch(i, input, runs, range, origin);

@@ -124,7 +124,7 @@ export class ConsecutiveRows {
     const { from } = this.#fragment.scan;
     for (const state of this.#states) {
       const [, , firstTimes, lasts, lastTimes] = partials[state.index] as CounterState;
-      // The range begins among the state's values, so the one before the range is not known.
+      // If the range begins within the state's values, the last value before the range is unknown.
       const isCut = lastTimes.data[row]! >= from;
       const time = (isCut ? firstTimes : lastTimes).data[row]!;
       const isBefore = time >= this.#lookBack.from && time < from;

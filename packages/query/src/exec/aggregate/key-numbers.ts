@@ -1,14 +1,20 @@
 /**
- * Numbers the different keys of one block without hashing them. That is possible if every key column
- * has few values: the codes of a dictionary, or integers of a short range. A row's codes are then the
- * digits of an index into a small array.
+ * Numbers the different keys of one block without hashing them. That is possible if every key
+ * column has few values: the codes of a dictionary, or integers of a short range. A row's codes are
+ * then the digits of an index into a small array.
+ *
+ * For example, with 3 codes for `site` and 5 for `status`, a row has the index `site + 3 * status`
+ * in an array of 15.
  */
 import { maxNumber, minNumber } from '@tdnode/kernels';
 import { NO_INTS, scratchInts } from '../../functions/short-arrays.ts';
 import type { KeyVector } from '../../operators/key-table.ts';
 import { MAX_KEY_COMBINATIONS } from '../../tuning/thresholds.ts';
 
-/** With more rows per key, the branch for a new key is predicted well. */
+/**
+ * With more rows per key than this, new keys are rare, and a loop with a branch for them is faster
+ * than the branchless one.
+ */
 const ROWS_PER_RARE_KEY = 16;
 /** Serial numbers start again before they leave V8's small integers. */
 const LAST_SERIAL = 2 ** 29;
@@ -145,7 +151,7 @@ function codesOfIntegers(
   maxSize: number,
   codes: Int32Array,
 ): RowCodes | undefined {
-  // Most other columns show it in their first and last value.
+  // A quick test: the first and the last value already rule out most unsuitable columns.
   const distance = data[to - 1]! - data[from]!;
   if (distance === distance && (Math.abs(distance) > maxSize || !Number.isInteger(distance)))
     return undefined;

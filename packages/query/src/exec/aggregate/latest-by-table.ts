@@ -1,6 +1,6 @@
 /**
- * The latest values of every device. Where each group is one table, a table's values and their times
- * are its partial states already, so they only have to be put in order.
+ * A fast path for the latest values of every table. If each group is one table, that table's values
+ * and their times already are its partial states, and only have to be put in order.
  */
 import { batchBytes, batchRows, f64Vector, type Batch, type Vector } from '@tdnode/common';
 import { TIME_INPUT } from '@tdnode/contracts';
@@ -31,7 +31,8 @@ export function* latestByTable(
   work: SetWork,
 ): Generator<undefined, Iterable<Batch> | undefined> {
   const { functions, companions, companionOf } = work.fragment;
-  // The companions of a NULL that the selector has skipped are NULL too.
+  // This path cannot serve companions if the selector skips NULLs: where it finds no value, its
+  // companions must be NULL too.
   if (companions.length > 0 && !findFunction(functions[companionOf]!.name)!.seesNull)
     return undefined;
   const order = yield* keyOrderOf(tids, work);
@@ -39,7 +40,10 @@ export function* latestByTable(
   return order && states && inOrder(order, states, work);
 }
 
-/** Reads in the order of tids, in which values that are not loaded yet lie in the files. */
+/**
+ * Reads in the order of tids, since that is the order in the files of any values that must be
+ * loaded.
+ */
 function* readStates(
   { tids, bytes }: KeyOrder,
   spec: LatestSpec,

@@ -1,6 +1,6 @@
 /**
- * Tracks which rows a selector chose, so that other values of those rows can be sent with its
- * results.
+ * Tracks which rows a selector chose, so that other values of those rows, its *companions*, can be
+ * sent with its results. In `select max(v), site`, the selector is `max`, and `site` a companion.
  */
 import { batchBytes, f64Vector, type F64Vector, type TagValue, type Vector } from '@tdnode/common';
 import type { GroupKey } from '@tdnode/contracts';

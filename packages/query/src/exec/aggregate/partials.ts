@@ -116,7 +116,10 @@ export function* partialBatches(
   }
 }
 
-/** A long loop in the generator would make V8 compile all of that, for many times the loop's cost. */
+/**
+ * A separate function, because a long loop in the generator would make V8 optimize the whole
+ * generator, which costs many times as much as the loop.
+ */
 function groupsOfRows(
   slotGroup: Int32Array,
   rowSlots: Uint32Array | undefined,

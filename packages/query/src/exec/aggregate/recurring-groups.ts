@@ -7,9 +7,9 @@ import { typeOf } from './partials.ts';
 const SAMPLE_GROUPS = 256;
 
 /**
- * Estimates how many of the groups that a fragment has sent come again in its later pieces. With half
- * a million keys in random order, nearly every row of a piece makes a new group, although a larger
- * table would combine most rows.
+ * Estimates how many of the groups that a fragment has sent recur in its later pieces. That tells
+ * unique keys from keys that only seem so. With half a million keys in random order, nearly every
+ * row of a piece makes a new group, although a larger hash table would combine most rows.
  */
 export class RecurringGroups {
   /** The keys of some groups of the first piece. */

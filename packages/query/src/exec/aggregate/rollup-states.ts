@@ -43,7 +43,10 @@ export interface StateWindow {
 /** The stored states of one rollup in one vnode, for one fragment. */
 export class RollupStates {
   readonly times: TimeArithmetic;
-  /** The states of the windows before this time are all that is known of them. */
+  /**
+   * Windows before this time have lost their raw rows, so their states are all that is known of
+   * them.
+   */
   readonly finalBefore: number;
   readonly #fragment: AggregateFragment;
   readonly #rollup: RollupRead;
@@ -119,7 +122,8 @@ export class RollupStates {
   withValues(block: ScanBlock): Uint8Array {
     const marks = new Uint8Array(block.rows);
     for (const [i, { needs }] of this.#recipes.entries()) {
-      // No single result decides, since one that is computed from infinities may be NULL.
+      // Every stored result is checked, since one that is computed from infinities may be NULL
+      // although the window has values.
       for (const [at, column] of this.#storedOf(block, i).entries()) {
         const isCount = at >= needs.length || needs[at] === 'count';
         const counts = isCount ? asNumbers(column, 0, block.rows) : undefined;
@@ -161,7 +165,10 @@ export class RollupStates {
     );
   }
 
-  /** For each state of a block, 1 if something finer is left that gives a more exact result. Undefined if none can. */
+  /**
+   * For each state of a block, 1 if it should be skipped because raw rows or a finer rollup can
+   * give a more exact result. Undefined if no call can be inexact.
+   */
   inexactIn(block: ScanBlock): Uint8Array | undefined {
     let marks: Uint8Array | undefined;
     for (const [i, { isExact }] of this.#recipes.entries()) {

@@ -36,7 +36,10 @@ function statsTestOf(fragment: AggregateFragment): (block: BlockSummary) => bool
     tests.every((test) => test(block));
 }
 
-/** Asks a spare aggregator, so that the rule stays with each function. */
+/**
+ * Asks a scratch aggregator whether it accepts the statistics, so that the rule is not repeated
+ * here.
+ */
 function functionTestOf(call: FunctionCall): (block: BlockSummary) => boolean {
   const aggregator = findFunction(call.name)!.create(call);
   aggregator.grow(1);

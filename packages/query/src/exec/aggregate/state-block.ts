@@ -41,7 +41,8 @@ export class StateBlock {
       if (window.last > to) return undefined;
       if (window.targets.length === 0) continue;
       if (this.#overflows?.[this.row] !== 1) return window;
-      // Its rows may still add up to a sum that fits, together with those of other windows.
+      // The stored sum has overflowed, but the total with other windows may fit, so finer data is
+      // used.
       this.#source.requireFinerData(window);
     }
     return undefined;

@@ -46,7 +46,8 @@ export class Stretches implements SlotRanges {
       let to = range.firstAt(start + step, from, end);
       const slot = slots.slot(group, start);
       const later = Math.ceil((end - to) / rows);
-      // A group's first table makes all its windows in order, so that they need no look-ups.
+      // The first table of a group creates its windows in order, with consecutive slots, so they
+      // need no look-ups.
       if (slots.hasNextSlots(slot, step, later))
         return this.#takeRegular(to, rows | 0, end, slot, later + 1);
       for (; to < end; to += rows | 0, start += step) this.#add(to, slots.slot(group, start));

@@ -57,7 +57,10 @@ export function* tablesByKey(
   return undefined;
 }
 
-/** A scan offers batches if most tables of its vnode are short, which these need not be. */
+/**
+ * Samples whether these tables have long blocks. A scan offers batches if most tables of its vnode
+ * are short, which says nothing about these ones.
+ */
 function haveLongBlocks(tables: readonly FilteredTable[], scan: Scan, spec: ScanSpec): boolean {
   let rows = 0;
   for (let i = 0; i < PROBED_TABLES.value; i++) {

@@ -1,8 +1,15 @@
 /**
  * Runs an aggregate fragment that names rollups. For each table, the coarsest rollup answers what
  * it can, each finer one gets the times that remain, and raw rows are read for the rest. So a state
- * that is missing or outdated costs time, and does not change the result. States and rows are added
- * in the order of their times, which counters and `twa` need.
+ * that is missing or outdated costs time, and does not change the result.
+ *
+ * For example, with rollups by hour and by minute, a query from 09:58:30 to 12:00 reads:
+ *
+ *     09:58:30 to 09:59    raw rows
+ *     09:59    to 10:00    one state of a minute
+ *     10:00    to 12:00    two states of an hour
+ *
+ * States and rows are added in the order of their times, which counters and `twa` need.
  */
 import { prefetchedInGroups, type TablePrefetch, type Vector } from '@tdnode/common';
 import type { AggregateFragment, LookBackRange, Program, TimeRange } from '@tdnode/contracts';
@@ -60,7 +67,9 @@ interface TableRead extends FilteredTable {
   readonly consecutive: ConsecutiveRows | undefined;
 }
 
-/** Like `runAggregate`. A condition on rows can only ask that some call has a value. */
+/**
+ * Like `runAggregate`. The only condition on rows that it supports is that some call has a value.
+ */
 export function* runRollups(
   fragment: AggregateFragment,
   scans: RollupScans,
@@ -110,7 +119,8 @@ class RollupReader {
     this.#range = { from: Math.max(part.from, keptFrom), to: part.to };
     this.#lookBack = lookBack && { ...lookBack, from: Math.max(lookBack.from, keptFrom) };
     this.#rawSpec = { colIds: this.#run.colIds, columns: part.columns, readsExpired: true };
-    // The states find an older value faster than a search of the raw rows would.
+    // Only the newest row is looked at. If it has a NULL, the states find an older value faster
+    // than a search of the raw rows would.
     const latest = latestSpecOf(this.#run);
     this.#latestSpec = latest && { ...latest, skipsNulls: latest.skipsNulls.map(() => false) };
   }

@@ -94,7 +94,8 @@ async function* inOrder(
   merge: AggregateMerge,
   host: Host,
 ): AsyncGenerator<Batch> {
-  // Windows come in order only if they are too many for the thread that serves requests.
+  // Fragments send windows in order only if there are very many, so the merge should leave the
+  // thread that serves requests.
   if (merge.shape.window !== undefined) host.expect?.(Infinity);
   const types = partialTypes(merge.shape, ordered[0]!.read[0]!);
   const sources = ordered.map((source) => batchesOf([source]));
@@ -183,7 +184,7 @@ class Merging {
       if (depth < MAX_PARTITION_DEPTH.value && this.#needsPartitions(fits))
         return yield* this.#ofPartitions(partials, partialTypes(this.#merge.shape, batch), depth);
       if (fits) continue;
-      // Only another thread may have the disk.
+      // The states may have to spill, and that may be possible only on a merge thread.
       host.expect?.(Infinity);
       if (
         (await this.#spillSets()) &&
@@ -202,7 +203,7 @@ class Merging {
   }
 
   #needsPartitions(fitsInMemory: boolean): boolean {
-    // Sets on disk belong to the slots of this merge.
+    // Spilled sets refer to the slots of this merge, so its states cannot be partitioned.
     if (this.#merge.order.isFree !== true || this.#sets?.isEmpty === false) return false;
     const { slots } = this.#merger.groups;
     if (fitsInMemory) return slots > MAX_UNPARTITIONED_SLOTS.value;
@@ -216,7 +217,7 @@ class Merging {
     depth: number,
   ): AsyncGenerator<Batch> {
     const host = this.#host;
-    // Only another thread may have the disk.
+    // Partitions may have to spill, and that may be possible only on a merge thread.
     host.expect?.(Infinity);
     const partitions = new StatePartitions(types, slotKeys(this.#merge).length, depth, host);
     try {
@@ -292,7 +293,10 @@ class Merging {
     return this.#merger.aggregators.filter((aggregator) => aggregator instanceof Distinct);
   }
 
-  /** Moves large sets to disk. Returns whether that was most of the sets, so that the slots may stay. */
+  /**
+   * Moves large sets to disk. Returns whether that freed more than half of the sets' memory, in
+   * which case the slots may fit without spilling.
+   */
   async #spillSets(): Promise<boolean> {
     if (this.#host.newFile === undefined) return false;
     this.#sets ??= new SpilledSets(this.#host);
@@ -305,7 +309,7 @@ class Merging {
     const { isDue, pause } = this.#host;
     for (const distinct of this.#distinct) await withPauses(distinct.removeRepeats(), this.#host);
     if (this.#distinct.some(({ parts }) => parts.size > 0)) {
-      // The sort of the spilled values needs the memory of the others.
+      // Spill the remaining sets too, to free memory for sorting the spilled values.
       await this.#spillSets();
       this.#merger.charge();
       await this.#sets!.finish(this.#distinct);

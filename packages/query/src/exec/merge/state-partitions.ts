@@ -83,7 +83,10 @@ export class StatePartitions {
     else await this.#spill(this.#host.newFile);
   }
 
-  /** Follows the last `add`. If memory was short, the merges of the partitions get all of it. */
+  /**
+   * Call this after the last `add`. If any states have spilled, the rest spill too, which leaves
+   * all the memory to the merges of the partitions.
+   */
   async seal(): Promise<void> {
     if (this.#file !== undefined) await this.#spill(this.#host.newFile!);
   }

@@ -55,7 +55,10 @@ class PartRun {
   readonly #source: Generator<Uint8Array | undefined>;
   readonly #memory: QueryMemory;
   readonly #queue: Uint8Array[] = [];
-  /** The last batch of a counted source is not for the operators, so one is held back. */
+  /**
+   * How many batches are kept from the operators: 1 for a counted source, whose last batch has its
+   * counters.
+   */
   readonly #heldBack: number;
   #hasSourceEnded = false;
   readonly #results: Uint8Array[] = [];

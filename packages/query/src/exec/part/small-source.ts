@@ -1,6 +1,7 @@
 /**
- * A part whose source is small first sends a marker: a batch without rows or columns. Its operators
- * would have cost less at the coordinator, which can then leave similar plans whole.
+ * A part whose source is small first sends a marker: a batch without rows or columns. It tells the
+ * coordinator that running the operators itself would have been cheaper, so that it runs similar
+ * plans without parts.
  */
 import { decodeBatch, encodeBatch } from '@tdnode/common';
 import type { Fragment } from '@tdnode/contracts';
