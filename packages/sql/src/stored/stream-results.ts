@@ -48,9 +48,9 @@ export function isBasicStream(form: StreamForm, readsSupertable: boolean): boole
 }
 
 /**
- * The results of a basic stream that follow the window's start. `tags` are those of its source.
- * `tbname` or a tag is one only under another name, and only if the table has that column: those
- * from before level `streamAliases` have none.
+ * Returns the select items that a basic stream stores after the window's start. `tags` are those of
+ * its source. `tbname` or a tag is stored as a column only if it has an alias, and the result table
+ * has a column of that name; tables from before level `streamAliases` do not.
  */
 export function basicResults(
   { items, partitionBy }: SelectBranch,
