@@ -66,7 +66,10 @@ export type WindowTest = (table: string, start: number) => boolean;
 
 type Emptied = readonly [partition: string, isEmptied: (start: number) => boolean];
 
-/** Where the source is complete. Asked after rows were read, so that no removal can come in between. */
+/**
+ * Tells for which windows the source still has all its rows. Callers ask after reading the rows, so
+ * the answer includes every removal that their select may have seen.
+ */
 export interface Coverage {
   /** The first window from which expiry has removed no row. */
   confirmWholeFrom(piece: Piece): Promise<number>;
@@ -77,7 +80,7 @@ export interface Coverage {
 /** What `rewrite` needs to know besides the windows. */
 export interface RewriteScope {
   readonly coverage: Coverage;
-  /** Restricts it to these source tables. */
+  /** If given, only these partitions are rewritten. */
   readonly only?: ReadonlySet<string>;
   readonly retractions?: readonly Retraction[];
 }
@@ -97,7 +100,10 @@ export interface QueryParts {
   readonly sources: RollupSources | undefined;
   /** Only for a recursive rollup, once the cluster lets it follow its base. */
   readonly base: RollupBase | undefined;
-  /** Only for a rollup. It is read each time, since a recursive rollup can be created at any. */
+  /**
+   * Only for a rollup: the longest `keep` of the rollups that are built on it. It is a function
+   * because such a rollup can be created at any time.
+   */
   readonly dependentKeepDays: (() => Promise<number>) | undefined;
   /** The cluster's feature level when it was planned. */
   readonly level: number;
@@ -122,7 +128,8 @@ export class BoundQuery {
     const environment: SelectEnvironment = {
       ...host.environment,
       readsExpired: true,
-      // `requireStreamRights` decides. The owner's selects also read the result table.
+      // `requireStreamRights` checks the owner's rights instead. The selects that run as the owner
+      // also read the result table, which must not need a further right.
       skipsRights: true,
       usableRollups,
     };
@@ -143,7 +150,7 @@ export class BoundQuery {
       target: { columns: columns.map(definitionOfShape), tags: tags.map(definitionOfShape) },
       copiesTags: rollup === undefined,
     });
-    // The owner's right to write there has been checked above.
+    // Results are written as root, since the owner's right to write them was checked above.
     const root = { ...session, user: 'root', dialect: GENERATED_DIALECT };
     const links = previous?.source.uid === source.uid ? previous.table.layout.links : undefined;
     const tables = await host.writer.openTables(definition.db, root);
@@ -247,7 +254,8 @@ export class BoundQuery {
       const partitions = all.filter(({ name }) => isWanted(name));
       merge(failures, await table.replace({ batch, partitions }, stored));
     }
-    // Other states without raw rows are as expected, and need no notice.
+    // A rollup reports only the windows skipped so far. Those that `clear` skips below are states
+    // whose raw rows have expired, which is normal and needs no notice.
     const skippedStates = this.parts.sources && [...stored.skipped];
     if (stored.tables.size > 0) {
       await coverage.confirmWholeFrom(piece);
@@ -263,10 +271,13 @@ export class BoundQuery {
   }
 
   /**
-   * Returns, by partition, a test for the windows that lose their stored result if they have no
-   * new one: those that have rows of any value or have had one retracted. The rows of the others
-   * were deleted or dropped, and results are meant to outlast that. A rollup keeps only the states
-   * of dropped tables, for `undrop`.
+   * Returns, by partition, a test for the windows whose stored result must be deleted if the select
+   * gave no new one. That is the case if the window still has rows (which no longer pass the
+   * condition, for example), or if a retraction overlaps it. Any other window has lost its rows to
+   * a range delete or a drop, and keeps its result.
+   *
+   * For a rollup, all windows of existing tables pass. Only the states of dropped tables stay, for
+   * `undrop`.
    */
   async #emptied(
     piece: Piece,
@@ -291,7 +302,8 @@ export class BoundQuery {
     for (const { table: source, from, to } of retractions)
       if (to >= piece.from && from < piece.rowsEnd)
         tests.push([source, (start) => start <= to && plan.windows.end(start) > from]);
-    // A row may have had any keys before it was changed.
+    // The partition keys that a changed row had before are unknown, so each test applies to every
+    // partition.
     if (plan.partitions?.kind !== 'table') return inEach(table.keyedPartitions(), tests);
     const common = tests.filter(([source]) => source === WHOLE_SOURCE);
     if (common.length === 0) return tests;
@@ -332,13 +344,17 @@ export class BoundQuery {
     return time === undefined ? end : Math.max(from, Math.min(plan.windows.first(time), end));
   }
 
-  /** The time of the first row that it reads in a range, or in all times. It may be too early. */
+  /**
+   * The time of the first row that the query reads in a range, or in all times. If the query's
+   * condition fails with an error, it is the first row of any kind, which may be earlier.
+   */
   async firstRow(range: WindowRange | undefined, signal: AbortSignal): Promise<number | undefined> {
     const { plan, reader, select } = this.parts;
     try {
       return await firstTime(range ? plan.selectOf(range.from, range.end) : select, reader, signal);
     } catch (error) {
-      // A value makes the condition fail. Computing its window reports that, and spares the others.
+      // The condition has failed on some value, so search without it. The error is reported when
+      // that value's window is computed, and the other windows are not affected.
       await asValueError(error, this.partitions, { signal, onProgress: () => undefined });
       const { from, end } = range ?? { from: 0, end: endOfTime(this.parts) };
       return firstTime(plan.occupiedOf(from, end), reader, signal);
@@ -380,7 +396,7 @@ export class BoundQuery {
   /** The rows of such a batch whose windows start in a range. */
   partitionsOf(batch: Batch, range: WindowRange): Partition[] {
     const { columns, rowWindows } = this.parts.plan;
-    // The end of a row window follows the tags, and is none of them.
+    // For session, state and event windows, the last column is the window's end and not a tag.
     const own =
       rowWindows === undefined ? batch : { ...batch, columns: batch.columns.slice(0, -1) };
     return partitionsOf(own, columns.length, range, this.partitions.columns);
@@ -396,7 +412,8 @@ export class BoundQuery {
     for await (const { batch, partitions: all } of computation.results()) {
       await this.owners?.claim(all, slice);
       const wholeFrom = await coverage.confirmWholeFrom(computation.piece);
-      // A rollup's first state of a window keeps what queries find there, which would otherwise expire.
+      // An ordinary query stores no result for a window that has lost rows to expiry. A rollup
+      // stores a first state even there, to preserve the remaining rows before they expire too.
       const partitions =
         (await sources?.byUid(all)) ?? withWindows(batch, all, (start) => start >= wholeFrom);
       if (partitions.length > 0) yield { batch, partitions };

@@ -11,10 +11,13 @@ import { inSelects, type Members, type SourcePartitions } from './source-partiti
 import type { TimeSlice } from './stream-reads.ts';
 import { WINDOW_SEARCH_ERRORS, asValueError, describeValueError, halves } from './value-errors.ts';
 
-/** After this many failed selects, the fault is not that of a few devices, and the whole query fails. */
+/**
+ * After this many failed selects, the error is taken to affect more than a few tables, and the
+ * whole query fails.
+ */
 const ERRORS_MAX = 2000;
 
-/** What it needs of a `BoundQuery`. */
+/** The members of a `BoundQuery` that a `Computation` uses. */
 interface Query {
   readonly parts: { readonly sources: RollupSources | undefined };
   readonly partitions: SourcePartitions;
@@ -23,8 +26,9 @@ interface Query {
 }
 
 /**
- * Computes some intervals once. If a value makes the select fail, it halves the partitions and then
- * the windows, until only those with such a value are left out.
+ * Computes a range of interval windows. If a value makes the select fail, as with an overflow, it
+ * bisects first the partitions and then the windows. Only the windows with such a value are left
+ * without a result.
  */
 export class Computation {
   readonly piece: Piece;
@@ -34,12 +38,15 @@ export class Computation {
   readonly #slice: TimeSlice;
   readonly #only: ReadonlySet<string> | undefined;
   readonly #failed = new Map<string, WindowRange[]>();
-  /** Each partition's last yielded window. Its windows ascend, and a select may fail after some. */
+  /**
+   * The start of the last window yielded for each partition. A select can fail after returning some
+   * windows, and the retries must not yield those again. Windows arrive in ascending order.
+   */
   readonly #yielded = new Map<string, number>();
   #members: Members | undefined;
   #errors = 0;
 
-  /** It may leave out the partitions other than `only`. */
+  /** If `only` is given, the results of other partitions may be left out. */
   constructor(query: Query, piece: Piece, slice: TimeSlice, only?: ReadonlySet<string>) {
     this.#query = query;
     this.piece = piece;
@@ -49,7 +56,8 @@ export class Computation {
 
   /** Yields each result once. Throws TaosError. */
   async *results(): AsyncGenerator<Results> {
-    // A rollup has no expressions, and stores a sum that overflows as missing.
+    // A rollup needs no search for failing values: it has no expressions, and stores a sum that
+    // overflows as NULL.
     if (this.#query.parts.sources !== undefined) yield* this.#select(this.piece, undefined);
     else if (this.#only === undefined) yield* this.#attempt(this.piece, undefined);
     else yield* this.#byPartitions(this.piece);
@@ -127,7 +135,8 @@ export class Computation {
       const select = source.parts.plan.selectOf(read.from, read.end);
       const restricted = source.restricted(select, read.only, this.#members);
       for await (const batch of this.#query.read(restricted, this.#slice)) {
-        // A table may have changed its partition since it was listed, and is only a part of its new one.
+        // Drop partitions that were not asked for. They appear if a table has changed its partition
+        // since it was listed, and their results would cover only that table.
         const partitions = this.#query
           .partitionsOf(batch, piece)
           .filter(({ name }) => wanted?.has(name) ?? true);

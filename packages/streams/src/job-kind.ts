@@ -45,7 +45,10 @@ export interface Changes {
 /** The windows that a kind adds to the backlog. */
 export interface AddedWindows {
   readonly ranges: readonly WindowRange[];
-  /** Called once nothing can keep them out of the backlog. If the poll throws first, it is repeated. */
+  /**
+   * Called when the ranges are certain to enter the backlog. If the poll throws before that, this
+   * is not called, and the next poll must get the ranges again.
+   */
   readonly accept?: () => void;
 }
 
@@ -80,9 +83,12 @@ export interface JobKind {
   /** Recomputes the first windows of a range, and corrects their results. */
   rewrite(job: JobState, request: RewriteRequest, slice: TimeSlice): Promise<Rewritten>;
 
-  /** The times whose results the clock has made due, although they lie before the cursor. */
+  /** Times before the cursor at which the passing of time has closed a window. */
   closedByClock?(job: JobState): TimeSpan[];
-  /** Handles the changes outside the computed windows that the job itself recomputes. */
+  /**
+   * Handles the changes that the job does not recompute itself, such as those to open or expired
+   * windows.
+   */
   collect(job: JobState, changes: Changes, signal: AbortSignal): Promise<AddedWindows>;
   /** Learns how long the job has just worked on late rows. */
   noteSpent?(job: JobState, spentMs: number): void;
@@ -91,6 +97,9 @@ export interface JobKind {
 
   /** Tells the user of stored results that did not follow a change. There is at least one. */
   reportSkipped(job: JobState, skipped: readonly Skipped[]): void;
-  /** Whether results may still include the rows from `from` on of a table that has left their partition. */
+  /**
+   * Whether stored results may still count a table under its former partition, after a new tag
+   * value has moved its rows from the time `from` on.
+   */
   keepsMovedRows(job: JobState, from: number): boolean;
 }

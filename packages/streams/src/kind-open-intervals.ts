@@ -22,14 +22,14 @@ export class OpenIntervalsKind extends OrdinaryKind {
 
   constructor(maxDelayMs: number, pollMs: number) {
     super();
-    // A change waits for one poll to be found, and for another to be computed.
+    // `max_delay` must also cover two polls: one finds a change, and a later one computes it.
     this.#openWindows = new OpenWindows(maxDelayMs - 2 * pollMs);
   }
 
   /** Replaces the results that the windows had while they were open. */
   override async run(job: JobState, step: RunStep, slice: TimeSlice): Promise<number> {
     const { fillsNull } = job.query.parts.plan;
-    // Only a first write gives the empty windows their NULLs.
+    // Only `write` stores the NULL rows of `fill` for empty windows; `rewrite` does not.
     if (fillsNull) await job.query.write(step, slice, job.coverage);
     const range = { from: step.from, end: fillsNull ? step.end : step.openFrom };
     const { next, ...outcome } = await this.rewrite(job, { range }, slice);
@@ -53,9 +53,10 @@ export class OpenIntervalsKind extends OrdinaryKind {
     const { next } = job.cursor;
     const now = job.host.environment.clock.monotonic();
     this.#openWindows.add(spans, next, now);
-    // Only this backlog knows of the retractions, so their windows cannot wait.
+    // Retractions are passed only to the backlog of this poll, so their windows must go into it
+    // even if they are not due.
     const isUrgent = written.retractions.some(({ to }) => to >= next);
-    // `run` has yet to reach the present, so the history would be computed twice.
+    // While `run` is still catching up, adding the windows here would compute them twice.
     if (this.#isBehind && !isUrgent) return nothingDue;
     const due = this.#openWindows.due(isUrgent ? Infinity : now);
     if (due === undefined) return nothingDue;
@@ -63,7 +64,7 @@ export class OpenIntervalsKind extends OrdinaryKind {
     return { ranges, accept: () => this.#openWindows.clear() };
   }
 
-  /** Any window may have a result, even after the cursor. */
+  /** Open windows are stored too, so even rows after the cursor may be in a result. */
   keepsMovedRows(): boolean {
     return true;
   }

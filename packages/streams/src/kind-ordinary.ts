@@ -1,4 +1,4 @@
-/** What the three kinds share whose results are rows of a user's table: all but rollups. */
+/** The base class of the kinds that write their results to a user's table: all but rollups. */
 import { timeArithmetic } from '@tdnode/common';
 import type { Outcome, QueryParts } from './bound-query.ts';
 import type {
@@ -52,7 +52,7 @@ export abstract class OrdinaryKind implements JobKind {
   }
 
   collect(job: JobState, { expired }: Changes, _signal: AbortSignal): Promise<AddedWindows> {
-    // These results may include rows that are gone, so they stay as they are.
+    // The stored results of these windows may include expired rows, so they are not recomputed.
     if (expired.length > 0) job.reportExpired(expired[0]!.from);
     return Promise.resolve({ ranges: [] });
   }

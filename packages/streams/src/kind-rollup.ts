@@ -37,15 +37,17 @@ export class RollupKind implements JobKind {
 
   async start({ query, feed, coverage }: JobInputs, signal: AbortSignal): Promise<JobStart> {
     const { next } = await rollupStart(query, feed.completeBefore, coverage.wholeFrom, signal);
-    // A restored rollup may have outdated states that its `keep` hides.
+    // Without stored progress, all windows are checked: a restored rollup may have outdated states,
+    // even ones that its `keep` hides.
     const unsureFrom = feed.completeBefore ?? -Infinity;
     return { next, to: query.parts.plan.to, unsureFrom };
   }
 
   firstComputable({ query, cursor, coverage }: JobState): number {
-    // The base of a recursive rollup still has the windows whose rows are gone.
+    // A recursive rollup can compute windows whose raw rows are gone, from the states of its base.
     if (query.parts.definition.rollup?.baseUid !== undefined) return -Infinity;
-    // The first state of a window that has lost rows is final, so an open one must wait until it closes.
+    // The first state stored for a window that has lost rows is never replaced. So the cursor must
+    // not pass an open window, which is computed when it closes.
     const firstOpen = cursor.windows.first(nowOf(query.parts));
     return Math.min(coverage.wholeFrom, firstOpen);
   }
@@ -68,15 +70,17 @@ export class RollupKind implements JobKind {
     const hidden = windowsOver(job.cursor.windows, spans, tooOld);
     // These states are wrong now and cannot be recomputed, so no query may merge them.
     await removeStates(job.query.parts, { deletes: written.deletes, wholeFrom, hidden }, signal);
-    // History that is loaded later gets states where it has none.
+    // Rows that arrive for expired times, as when history is loaded, give their windows a state if
+    // those have none yet.
     return { ranges: expired };
   }
 
   noteSpent(job: JobState, spentMs: number): void {
-    // A size limit removes no row that the rollup has yet to compute, so a pause lets the database grow.
+    // `max_size` cannot remove rows that the rollup has yet to compute, so a pause would let the
+    // database outgrow its limit.
     if (job.coverage.hasSizeLimit) return;
     const pauseMs = Math.min(PAUSE_FACTOR * spentMs, PAUSE_MAX_MS);
-    // A pause lasts until a poll, which is too long for cheap work.
+    // A pause ends only at a poll, so a short one would last far longer than intended.
     if (pauseMs < POLL_MS) return;
     const until = job.host.environment.clock.monotonic() + pauseMs;
     this.#collectsUntil = Math.max(this.#collectsUntil, until);

@@ -8,12 +8,16 @@ import type { TimeSlice } from './stream-reads.ts';
 import { nowOf } from './stream-start.ts';
 
 /**
- * Session, state and event windows. No clock tells when they begin, so the cursor starts at the end
- * of time, every row counts as a late one, and all results are written as corrections.
+ * Session, state and event windows. Their bounds depend on the rows and not on the clock, so there
+ * is no next window to wait for. Instead the cursor starts at the end of time: every row counts as
+ * a late row, and every result is written as a correction.
  */
 export class RowWindowsKind extends OrdinaryKind {
   readonly followsRows = true;
-  /** A window is cut from the stored result before it, which must be right by then. */
+  /**
+   * Windows are cut again from the stored start before a change, so earlier results must be
+   * corrected first.
+   */
   readonly backlogOrder = 'oldestFirst';
   readonly #rowWindows = new RowWindows();
 

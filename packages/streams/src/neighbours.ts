@@ -12,9 +12,14 @@ import { inSelects, type SourcePartitions } from './source-partitions.ts';
 import type { Retraction } from './stream-feed.ts';
 import type { TimeSlice } from './stream-reads.ts';
 
-/** How far each search goes, in windows. Most neighbours are near, and a search may read all its rows. */
+/**
+ * The distances, in windows, of successive searches for a neighbour. They start short, because most
+ * neighbours are near, and a search may read all rows in its range.
+ */
 const SEARCH_WINDOWS = [1, 64, Infinity];
-/** Tables whose neighbours lie within this factor of each other's distance share a select. */
+/**
+ * Tables share a select if the distances to their neighbours differ by less than about this factor.
+ */
 const DISTANCE_FACTOR = 8;
 
 /** The times that one select reads, in all partitions or `only` in some. */
@@ -22,7 +27,10 @@ export interface Read extends WindowRange {
   readonly only: readonly string[] | undefined;
 }
 
-/** Widens a read to the neighbours. A table that was silent for long does not make all be read that far. */
+/**
+ * Widens a read so that it includes each partition's neighbours. Tables are grouped by how far away
+ * those are, so that one table with a long gap does not widen the read for all.
+ */
 export async function withNeighbours(
   source: SourcePartitions,
   read: Read,
@@ -66,7 +74,10 @@ export async function withNeighbours(
   return [...groups.values()].flatMap(inSelects).map((only) => ({ ...rangeOf(only), only }));
 }
 
-/** The times of the rows whose neighbours these changes may have added, changed or removed. */
+/**
+ * Returns the times of the nearest rows before and after each change. The windows of those rows
+ * must be recomputed too, because the change may have altered their neighbours.
+ */
 export async function neighboursOfChanges(
   source: SourcePartitions,
   changes: readonly (TimeSpan | Retraction)[],

@@ -1,7 +1,10 @@
 /** The changes to intervals that are still open, for `trigger at_once` and `max_delay`. Pure. */
 import type { TimeSpan } from '@tdnode/contracts';
 
-/** Collects changed times until their results are due. Nothing is stored: at first, all times count as changed. */
+/**
+ * Collects changed times until their results are due. This state is not persisted, so after a start
+ * all times count as changed.
+ */
 export class OpenWindows {
   readonly #waitMs: number;
   #changed: TimeSpan | undefined = { from: -Infinity, to: Infinity };

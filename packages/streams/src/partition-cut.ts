@@ -1,4 +1,7 @@
-/** The times in which a partition's session, state or event windows are cut again, and its stored windows. Pure. */
+/**
+ * The types for cutting one partition's rows into session, state or event windows again: the range
+ * to cut, and the windows that are stored there. `recut.ts` has an example. Pure.
+ */
 import type { SourceLoss } from '@tdnode/contracts';
 import type { WindowRange } from './result-batch.ts';
 
@@ -8,12 +11,18 @@ export interface RowWindow {
   readonly end: number;
 }
 
-/** The windows of one partition that a change may have affected. Cutting may begin at `from`. */
+/**
+ * The time range of one partition in which a change may have moved windows. No window is in
+ * progress at `from`, so cutting can start there.
+ */
 export interface Cut extends WindowRange {
   readonly partition: string;
   /** Windows that end earlier are history that the stream leaves out. */
   readonly historyEnd: number;
-  /** Whether two windows can have rows of the same time, as those of merged tables with different states. */
+  /**
+   * Whether two windows can contain rows of the same time. This happens if a partition has several
+   * tables that are in different states at that time.
+   */
   readonly canShareTimes: boolean;
 }
 
@@ -21,7 +30,10 @@ export interface Cut extends WindowRange {
 export interface OpenWindow extends RowWindow {
   /** The stored time at which the clock closes it. Undefined if only a row can. */
   readonly closesAt: number | undefined;
-  /** Whether the stored window before it has a loss. It may have none once this one is stored, and ends it. */
+  /**
+   * Whether the preceding stored window overlaps a loss. A stored window counts as reaching to the
+   * next stored start, so the loss may cease to be its own once this window is stored.
+   */
   readonly followsLoss?: boolean;
 }
 
@@ -50,23 +62,31 @@ export class StoredStarts {
     return this.#starts[this.#countUpTo(time) - 1];
   }
 
-  /** Whether the stored window that contains `time` has lost rows before `next`, where it ends. */
+  /** Whether a loss overlaps the stored window that contains `time`. That window ends at `next`. */
   hasLoss(time: number, losses: readonly Loss[], next = this.after(time)): boolean {
     const start = this.startAt(time);
     return start !== undefined && losses.some(({ from, to }) => from < next && to >= start);
   }
 
   /**
-   * Whether a new window has rows of stored ones that have lost others. It must not replace or repeat
-   * those. `nextStart` is that of the next new window that is due, where the last stored one then ends.
+   * Whether a newly cut window is a *remnant*: what is left of stored windows after a loss. It must
+   * neither replace those nor be stored beside them.
+   *
+   * For example, the stored window at 0 has counted rows at 0, 5, 10 and 15, and a delete removes
+   * the first two. Cutting again finds a window from 10 to 15, whose rows are already counted at 0.
+   *
+   * `nextStart` is the start of the next new window that is due. It serves as the end of the last
+   * stored window.
    */
   isRemnant({ start, end }: RowWindow, nextStart: number, losses: readonly Loss[]): boolean {
-    // Nothing says where the last stored window ends, so a later start may be that of a new one.
+    // The end of the last stored window is unknown, so a window that starts after its start is
+    // taken to be a new one.
     if (this.after(start) === Infinity && !this.has(start)) return false;
     const storedFrom = this.startAt(start) ?? this.after(start);
     if (storedFrom > end) return false;
     const storedEnd = this.after(end) === Infinity ? nextStart : this.after(end);
-    // A window that went on after the loss must still follow its rows.
+    // A window with rows from after the time of the loss was still growing then. It is no remnant,
+    // so that its result keeps following its rows.
     return losses.some(({ from, to, at }) => from < storedEnd && to >= storedFrom && end <= at);
   }
 
@@ -81,14 +101,17 @@ export class StoredStarts {
   }
 }
 
-/** Cuts that begin within this factor of each other's distance from the change share a select. */
+/**
+ * Cuts share a select if the distances from their starts to the change differ by less than about
+ * this factor.
+ */
 const DISTANCE_FACTOR = 4;
 /** Shorter distances count as equal. */
 const NEAR_MS = 60_000;
 
 /**
- * Groups the cuts for selects, so that one partition with a long window, or without a later one,
- * does not make all be read that far.
+ * Groups the cuts that can share a select. A partition with a long window before the change, or
+ * with no stored window after it, is kept apart, so that it does not widen the read for all.
  */
 export function groupCuts(
   cuts: readonly Cut[],

@@ -1,4 +1,7 @@
-/** Finds the losses that concern the results of each partition. Where that is unknown, a loss concerns all. Pure. */
+/**
+ * Finds the losses that affect the results of each partition. A loss whose partition is unknown
+ * affects all of them. Pure.
+ */
 import type { TagValue } from '@tdnode/common';
 import { WHOLE_SOURCE, type SourceLoss } from '@tdnode/contracts';
 import type { StreamPlan } from '@tdnode/query';
@@ -8,7 +11,7 @@ import type { PartitionNames } from './partition-names.ts';
 /** The losses that concern the results of a partition. */
 export type LossesOf = (partition: string) => readonly SourceLoss[];
 
-/** What says where a table has its results. */
+/** What is needed to find the result table of a source table. */
 export interface ResultPlaces {
   readonly plan: Pick<StreamPlan, 'partitions' | 'keysOf'>;
   /** Undefined if all results are in one table. */
@@ -52,7 +55,7 @@ function childOf(
   return keys === 'unknown' ? WHOLE_SOURCE : names!.partitionOf(keys).name;
 }
 
-/** Whether a loss that stands for many tables may include one of these. */
+/** Whether a loss that covers many tables may include one of these uids. */
 function mayBeOf(tables: readonly number[], { uids }: SourceLoss): boolean {
   if (uids === undefined || tables.length === 0) return true;
   return tables.some((uid) => uids.from <= uid && uid <= uids.to);

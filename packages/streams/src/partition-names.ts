@@ -16,7 +16,10 @@ const NOT_IN_NAMES = /[.\p{Cc}\uFFFD]/gu;
 export class PartitionNames implements PartitionColumns {
   readonly #supertable: string;
   readonly #partitions: StreamPartitions;
-  /** By hash, the child tables whose names end with one. They are found again after a `set tag` or a rename. */
+  /**
+   * The child tables whose names end with a hash, by that hash. A partition thus keeps its table
+   * even if the rest of the name would differ after a `set tag` or a rename.
+   */
   readonly #hashed = new Map<string, string>();
 
   constructor(supertable: string, partitions: StreamPartitions) {
@@ -82,7 +85,10 @@ export class PartitionNames implements PartitionColumns {
     return `t_${createHash('sha256').update(name).digest('hex')}`;
   }
 
-  /** The label is the name only if it spells out the key, since then no other partition has it. */
+  /**
+   * Uses the label as the table's name only if it is the template filled with the key, since no
+   * other partition can have that name. Otherwise the name gets a hash of the keys.
+   */
   #childOfKeys(keys: readonly TagValue[], label: string | undefined): string {
     const { template } = this.#partitions;
     const key = keys.length === 0 ? '' : textOf(keys[0]!);

@@ -4,19 +4,24 @@ import type { WindowRange } from './result-batch.ts';
 /** Returns a window as an open one, or undefined if it is due. */
 export type OpenTest = (partition: string, window: RowWindow) => OpenWindow | undefined;
 
-/** Decides which of a partition's newly cut windows are stored, and which stored ones may go. Pure. */
+/**
+ * Decides which of a partition's newly cut windows are stored, and which stored ones may be
+ * deleted. `recut.ts` has an example. Pure.
+ */
 export class PartitionRecut {
   readonly cut: Cut;
   /** The first window that is not due. */
   open: OpenWindow | undefined;
   /**
-   * A window reaches over the cut's start, as after a table has changed its partition. The cut is
-   * then left undone, and needs a select that begins exactly there.
+   * Whether a new window begins before the cut and reaches into it, as can happen after a table has
+   * changed its partition. The cut is then abandoned, and must be repeated with a select that
+   * begins exactly at its start.
    */
   isStraddled = false;
   /**
-   * A window reaches the cut's end, so another late row has joined it to the stored one there. The
-   * select has seen only a part of it. The rest of the cut is left undone, and needs a later end.
+   * Whether a new window reaches the cut's end, because another late row has joined it to the
+   * stored window there. The select has then seen only a part of it. The rest of the cut is
+   * abandoned, and must be repeated with a later end.
    */
   isOverrun = false;
   /** The changed windows that are left out, because a stored one has counted their rows. */
@@ -24,12 +29,15 @@ export class PartitionRecut {
   readonly #starts: StoredStarts;
   readonly #changedFrom: number;
   readonly #asOpen: OpenTest;
-  /** The starts of the new windows that are only what a loss has left of stored ones. */
+  /** The starts of the new windows that are remnants; see `StoredStarts.isRemnant`. */
   readonly #remnants = new Set<number>();
   /** The starts of stored windows that lie within a remnant, and of those within another new window. */
   readonly #joinedToRemnants = new Set<number>();
   readonly #merged = new Set<number>();
-  /** By the start of a stored window, that of the first new one which is stored before the next. */
+  /**
+   * For the start of a stored window, the first new start that is being stored between it and the
+   * next stored start. The stored window ends there from then on.
+   */
   readonly #newEnds = new Map<number, number>();
 
   constructor(cut: Cut, starts: StoredStarts, changedFrom: number, asOpen: OpenTest) {
@@ -41,7 +49,8 @@ export class PartitionRecut {
 
   /** Takes the next new windows, and returns those that are to be compared with the stored ones. */
   choose<Window extends RowWindow>(windows: readonly Window[], losses: readonly Loss[]): Window[] {
-    // Merged tables can change their state twice at one time. The later window is the one that lasts.
+    // If a partition has several tables, two windows can start at the same time. Both would have
+    // the same key, so only the later one is stored.
     const byStart = new Map<number, Window>();
     for (const [at, window] of windows.entries()) {
       const { start, end } = window;
@@ -71,7 +80,10 @@ export class PartitionRecut {
       found.add(stored);
   }
 
-  /** A stored window lasts until the next one, and a new one with this start is about to be stored. */
+  /**
+   * Records that a new window at `start` shortens the stored window before it, which counted as
+   * reaching to the next stored start.
+   */
   #endWindowBefore(start: number): void {
     const stored = this.#starts.startAt(start);
     if (stored === undefined || stored === start || this.#newEnds.has(stored)) return;
@@ -83,17 +95,21 @@ export class PartitionRecut {
     return this.#remnants.has(start);
   }
 
-  /** Whether this cut decides about a stored window that has no successor. */
+  /**
+   * Whether this cut may delete the stored window at `start`, for which it has found no new window.
+   */
   hasCovered(start: number, losses: readonly Loss[]): boolean {
-    // No change has reached it, so there is nothing to report either.
+    // A window with a loss that starts before the change stays, and is not reported as skipped.
     if (start < this.#changedFrom && this.hasLoss(start, losses)) return false;
-    // A late row may have joined it to a remnant, which is not stored. Its rows would then be in no result.
+    // A late row may have joined this window to a remnant. Remnants are not stored, so deleting
+    // this result would leave its rows in none.
     if (this.#joinedToRemnants.has(start)) return false;
     return this.#isInCut(start);
   }
 
   hasLoss(start: number, losses: readonly Loss[]): boolean {
-    // A result that stayed beside the one that includes it would count its rows twice.
+    // A window that was merged into a new one must go despite any loss, or its rows would be
+    // counted twice.
     if (this.#merged.has(start)) return false;
     return this.#starts.hasLoss(start, losses, this.#newEnds.get(start));
   }

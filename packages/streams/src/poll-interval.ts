@@ -8,7 +8,7 @@ const AT_ONCE_POLL_MS = 500;
 
 /** The ms between two reads of the change feed. */
 export function pollInterval({ options }: StreamDefinition): number {
-  // A change waits for one poll to be found, and for another to be computed.
+  // Two polls must fit into `max_delay`: one finds a change, and a later one computes it.
   const halfDelayMs = (options?.maxDelayMs ?? Infinity) / 2;
   return Math.max(AT_ONCE_POLL_MS, Math.min(halfDelayMs, POLL_MS));
 }

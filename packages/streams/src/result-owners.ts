@@ -14,23 +14,30 @@ import { SourceChangedError } from './source-changed.ts';
 import { inSelects, type SourcePartitions } from './source-partitions.ts';
 import type { TimeSlice } from './stream-reads.ts';
 
-/** A source table, and the name of the child table for its results. */
+/** A source table that is to become the owner of `child`, the table for its results. */
 interface Claim extends ResultOwner {
   readonly table: TaggedTable;
 }
 
 /** What `settle` has found, by the names of source tables. */
 export interface Settlement {
-  /** These are no longer the tables that were read. Nothing may be stored for them. */
+  /**
+   * Tables that were dropped, replaced or given other tags since the select read them. Their
+   * results must not be stored.
+   */
   readonly changed: Set<string>;
-  /** For these, another child table now has the name. */
+  /** Tables whose result table name has just passed to another table, by a rename. */
   readonly moved: Set<string>;
 }
 
 /**
- * A query by table names each result table after its source table, but the results belong to that
- * table's uid. A new table of an old name continues them only if its tags are theirs. Otherwise
- * they are set aside with their tags, and return if their table is undropped.
+ * Tracks which source table owns each result table, for a query that is partitioned by table.
+ * Result tables are named after source tables, but a name can be reused, so ownership goes by uid.
+ *
+ * For example, `hourly_d1` has the results of `d1`. Then `d1` is dropped and created again:
+ * - If the new `d1` has the same tags, it continues the results in `hourly_d1`.
+ * - Otherwise `hourly_d1` is renamed (*set aside*) with its tags, and the new `d1` gets a new one.
+ * - If the old `d1` is undropped, the results that were set aside are renamed to match it.
  */
 export class ResultOwners {
   readonly #source: TableMeta;
@@ -51,7 +58,7 @@ export class ResultOwners {
     this.#key = { db, uid };
   }
 
-  /** What the mnode has stored. */
+  /** Returns the owners that the mnode has stored. */
   async list(): Promise<OwnerList> {
     if (this.#list !== undefined) return this.#list;
     const list = new OwnerList();
@@ -63,7 +70,9 @@ export class ResultOwners {
     return list;
   }
 
-  /** Keeps the list from growing while a user drops old tables with their results. */
+  /**
+   * Forgets the owners of result tables that were dropped, so that the list does not grow forever.
+   */
   async forgetDropped(): Promise<void> {
     const list = await this.list();
     const gone = [...list.children].filter((child) => !this.#children.has(child));
@@ -71,10 +80,13 @@ export class ResultOwners {
       await this.#store(some.flatMap((child) => list.renaming(child, NO_RESULTS)));
   }
 
-  /** Must precede storing the results of these tables. Throws SourceChangedError. */
+  /**
+   * Call this before storing the results of these tables. Throws SourceChangedError if the step
+   * must be repeated.
+   */
   async claim(tables: readonly TaggedTable[], slice: TimeSlice): Promise<void> {
     const { changed, moved } = await this.settle(tables, slice);
-    // After a move, the stored results that the caller has read are those of another table.
+    // After a rename, the stored results that the caller has read belong to another table.
     const [outdated] = [...changed, ...moved];
     if (outdated !== undefined) throw new SourceChangedError(outdated);
   }
@@ -89,7 +101,8 @@ export class ResultOwners {
         slice,
       );
       const list = await this.list();
-      // A renamed table takes its results along before another can inherit them.
+      // Tables that already have results go first. A renamed table thus takes its results along
+      // before a new table with its former name can continue them.
       const returning = claims.filter(({ uid }) => ownResults(list, uid) !== undefined);
       const others = claims.filter(({ uid }) => ownResults(list, uid) === undefined);
       for (const claim of returning) await this.#bringBack(claim, settlement, slice);
@@ -111,13 +124,17 @@ export class ResultOwners {
       const child = this.#children.nameOf(table.name, table.label);
       if (meta?.schemaUid === this.#source.uid)
         return list.ownerOf(child) === meta.uid ? [] : { table, child, uid: meta.uid };
-      // It was dropped since. Its last results are harmless unless they would change the tags of others.
+      // The table was dropped after the select. Its last results may still be stored, unless that
+      // would overwrite the tags of the existing result table.
       if (this.#children.has(child) && !this.#children.hasTagsOf(table)) changed.add(table.name);
       return [];
     });
   }
 
-  /** The uids were looked up after the select, so they are those of its tables only if the tags are still the same. */
+  /**
+   * Returns the claims whose tables still have the tags that the select returned. The uids were
+   * looked up after the select, so other tags may mean that the name belongs to another table.
+   */
   async #confirmed(
     claims: readonly Claim[],
     { changed }: Settlement,
@@ -142,7 +159,8 @@ export class ResultOwners {
     slice: TimeSlice,
   ): Promise<void> {
     const holder = await this.#find(child);
-    // A user's own table has the name, which the write reports as this table's failure.
+    // The name is taken by a table outside the result supertable. The write then reports that as a
+    // failure of this source table.
     if (holder !== undefined && holder.schemaUid !== this.#key.uid) return;
     await this.#setAside(child, holder);
     await this.#rename(ownResults(await this.list(), uid)!, child);
@@ -160,7 +178,8 @@ export class ResultOwners {
     const isUnused = !hasOwner && !this.#children.has(child);
     if (isUnused || this.#children.hasTagsOf(table)) return;
     const holder = await this.#find(child);
-    // Results from a dump or an earlier release have no owner. If the table is older, its tags were set since.
+    // Results from a dump or an earlier release have no recorded owner. If the source table is
+    // older than they are (its uid is lower), they are its own, and only its tags have changed.
     if (!hasOwner && (holder === undefined || uid < holder.uid)) return;
     await this.#setAside(child, holder);
     moved.add(table.name);

@@ -74,7 +74,10 @@ interface StoredRow {
   readonly rows: number;
 }
 
-/** A window that keeps a result which its incomplete source no longer gives. */
+/**
+ * A window whose stored result was not updated, because the source has lost rows that it may
+ * include.
+ */
 export interface Skipped {
   readonly partition: string;
   readonly start: number;
@@ -94,7 +97,9 @@ export interface StoredRows {
   readonly tables: Map<string, Map<number, StoredRow>>;
   /** Whether the source lacks rows that the result for this source table and window may include. */
   isIncomplete: (source: string, window: number) => boolean;
-  /** The windows whose results stay for that reason, although the source gives others. */
+  /**
+   * The windows whose results differ from the new ones, but were kept because of `isIncomplete`.
+   */
   readonly skipped: Skipped[];
 }
 
@@ -108,8 +113,9 @@ export class ResultTable {
   readonly childTables: ResultChildTables | undefined;
   readonly #host: ResultHost;
   /**
-   * By table and window, the states that were added for times from which expiry had
-   * removed rows. Their rows may have been still loading, so a state of more rows replaces them.
+   * The rollup states, by table and window, that were first stored for times from which expiry had
+   * removed rows. Such states are normally final. But a load of old rows may still have been in
+   * progress, so a state that covers more rows replaces one of these.
    */
   readonly #backfilled = new BoundedCache<string, true>(BACKFILLED_MAX);
 
@@ -274,8 +280,9 @@ export class ResultTable {
   }
 
   /**
-   * During an upgrade: deletes the rows of which the database's `update` would keep a part. They
-   * are missing for a moment.
+   * Below `Level.duplicateRules`, a write cannot ask to overwrite. So this first deletes the old
+   * rows that the database's `update` option would keep in whole or in part. Readers see no result
+   * for those windows until the write.
    */
   async #deleteReplaced(
     batch: Batch,

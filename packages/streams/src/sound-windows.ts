@@ -9,8 +9,9 @@ import { readBatches, type TimeSlice } from './stream-reads.ts';
 import { WINDOW_SEARCH_ERRORS, asValueError, describeValueError, halves } from './value-errors.ts';
 
 /**
- * Computes the session, state or event windows of a partition in which a value makes some fail. It
- * finds their bounds first, and then halves them until only the failing ones are left out.
+ * Computes the session, state or event windows of a partition in which a value makes the select
+ * fail. It reads the windows' bounds first, and then bisects the list of windows, so that only the
+ * failing ones are left without a result. The others are the *sound* windows.
  */
 export class SoundWindows {
   /** The starts of the windows without a result. */
@@ -43,7 +44,8 @@ export class SoundWindows {
     const { partitions, parts } = this.#query;
     const [from, to] = [windows[0]!.start, windows.at(-1)!.end];
     const select = this.#restricted(parts.plan.selectOf(from, parts.plan.windows.next(to)));
-    // A select may fail after some of its results, which must not come twice.
+    // The batches are held back until the select has ended, since it may fail after some results,
+    // and the retries would yield those again.
     const batches: Batch[] = [];
     try {
       for await (const batch of this.#query.read(select, this.#slice)) batches.push(batch);

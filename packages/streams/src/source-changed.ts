@@ -1,7 +1,7 @@
 /** Source tables are read by name, and may lose that name while a step runs. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 
-/** How often windows are computed in one go while source tables are being renamed or dropped. */
+/** How often a step is attempted while source tables are being renamed or dropped. */
 const ATTEMPTS_MAX = 3;
 
 /** A source table was renamed, dropped or replaced after it was read. The step must be repeated. */

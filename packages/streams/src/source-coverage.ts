@@ -17,12 +17,17 @@ import { countBetween, firstTime, firstTimesByTable } from './stream-reads.ts';
 import { lossesByPartition, type LossesOf } from './partition-losses.ts';
 import { spanOfStarts, type Skipped } from './result-table.ts';
 
-/** The hold follows the cut-off in steps of this length, since each is an mnode record. */
+/** The hold advances in steps of this length, because each change costs an mnode log entry. */
 const HOLD_STEP_MS = 3_600_000;
 
 /**
- * Knows the windows for which the source of a continuous query still has all rows. The vnodes say
- * what expiry has removed, and the mnode what deletes and drops have.
+ * Knows for which windows the source of a continuous query still has all rows. The vnodes report
+ * what expiry has removed, and the mnode what deletes and drops have (the *losses*). This class
+ * also stores the query's *hold*, the time from which expiry must remove nothing.
+ *
+ * For example, hourly windows are stored up to 12:00, and the rows from 09:10 to 09:20 are deleted.
+ * That is a loss, so a late row at 09:40 does not update the result for 09:00: recomputing it would
+ * leave the deleted rows out. A late row at 10:40 does update the result for 10:00.
  */
 export class SourceCoverage implements Coverage {
   /** Replaced when a schema changes. */
@@ -59,12 +64,12 @@ export class SourceCoverage implements Coverage {
     return windowAfter(this.#parts.plan.windows, this.#expiry.cutoff);
   }
 
-  /** Whether the source's database has `max_size`, which waits for this query. */
+  /** Whether the source's database has a `max_size`. Its removals wait for this query's hold. */
   get hasSizeLimit(): boolean {
     return this.#expiry.hasSizeLimit === true;
   }
 
-  /** The pending ones, as last read. */
+  /** The pending recalculations, as last read from the mnode. */
   get recalculations(): StreamSource['recalculations'] {
     return this.#source.recalculations;
   }
@@ -79,7 +84,10 @@ export class SourceCoverage implements Coverage {
     return this.#isStored && this.#source.heldFrom === undefined;
   }
 
-  /** Takes the expiry of a read of the feed, and reads the rest from the mnode. */
+  /**
+   * Stores the expiry that a read of the feed has returned, and reloads the losses, the hold and
+   * the recalculations from the mnode.
+   */
   async refresh(expiry: Expiry): Promise<void> {
     this.#expiry = expiry;
     this.#nextRows.clear();
@@ -116,7 +124,8 @@ export class SourceCoverage implements Coverage {
   }
 
   async confirmWholeFrom(piece: Piece): Promise<number> {
-    // Without a size limit, only hidden rows can have been removed since the last read.
+    // Ask the vnodes again only if expiry can have removed rows of this piece. Without a size
+    // limit, it removes only rows before the cut-off; with one, any row before the hold.
     const isHeld = piece.from >= (this.#source.heldFrom ?? Infinity);
     const mayHaveLost = this.hasSizeLimit ? !isHeld : piece.from < this.#expiry.cutoff;
     if (mayHaveLost) this.#expiry = await this.#feed.expiry();
@@ -140,7 +149,10 @@ export class SourceCoverage implements Coverage {
     };
   }
 
-  /** The losses of a range, with that to expiry. For windows whose ends follow from their rows. */
+  /**
+   * Returns the losses in a range by partition, with what expiry has removed as one more loss. This
+   * is for session, state and event windows, whose ends are not known from their starts.
+   */
   async findLosses(range: WindowRange, signal: AbortSignal): Promise<LossesOf> {
     await this.#readSource();
     const piece = { ...range, rowsEnd: range.end };
@@ -161,14 +173,15 @@ export class SourceCoverage implements Coverage {
   }
 
   /**
-   * Keeps the rows of the windows from `pending` on, and of those that can still receive late rows,
-   * unless their results would be older than `oldestKept`. A size limit must be able to remove the
-   * rows of any window that is computed, so then only the pending ones are kept.
+   * Stores the hold. It protects the rows of the windows from `pending` on, and of those that can
+   * still receive late rows, unless their results would be older than `oldestKept`. With a size
+   * limit it protects only the pending windows, since the limit must be able to remove the rest.
    */
   async hold(pending: number, oldestKept: number): Promise<void> {
     const { plan, planEnvironment } = this.#parts;
     const times = timeArithmetic(planEnvironment.precision);
-    // A recursive rollup holds the states of its base, and has no use for those that `keep` has passed.
+    // The hold of a recursive rollup is on the states of its base. It needs none that the base's
+    // `keep` has passed, so the later of the two cut-offs applies.
     const { cutoff, base } = this.#expiry;
     const cutoffMs = times.toMs(Math.max(cutoff, base?.cutoff ?? cutoff));
     const stepped = (ms: number): number =>
@@ -184,21 +197,23 @@ export class SourceCoverage implements Coverage {
   }
 
   /**
-   * Where a recalculation removes the results that have no rows: from each table's oldest row on.
-   * Older results are what the raw rows were given up for.
+   * Returns the retractions for these recalculations: the times in which a window without rows
+   * loses its result. They begin at each table's oldest row, because older results are all that is
+   * left of rows that were removed, and must stay.
    */
   async retractionsOf(
     ranges: StreamSource['recalculations'],
     signal: AbortSignal,
   ): Promise<Retraction[]> {
     const { definition, source, plan, reader } = this.#parts;
-    // A rollup needs no reason to remove a state.
+    // A rollup removes the states of empty windows without any retraction.
     if (ranges.length === 0 || definition.rollup !== undefined) return [];
     const firsts = await firstTimesByTable(plan.occupiedOf(0, this.#now), source, reader, signal);
     const ofRows = [...firsts].flatMap(([table, first]) =>
       ranges.map(({ from, to }) => ({ table, from: Math.max(from, first), to })),
     );
-    // A correction may have taken the oldest rows of a table while it was dropped.
+    // An undropped table is covered from its first row at the time of the drop, because a
+    // correction may have deleted its oldest rows in the meantime.
     const returned = ranges.flatMap((range) => range.returned ?? []);
     if (!this.query.partitions.areTables) return [...ofRows, ...returned];
     const inherited = ranges.flatMap(({ formerNames = [], from, to }) =>
@@ -207,7 +222,9 @@ export class SourceCoverage implements Coverage {
     return [...ofRows, ...returned, ...inherited];
   }
 
-  /** Stores that these windows have skipped a change, so that the end of a loss has them computed again. */
+  /**
+   * Stores that these windows have skipped a change, so that they are recomputed when a loss ends.
+   */
   async noteSkipped(windows: readonly Skipped[]): Promise<void> {
     const starts = spanOfStarts(windows);
     const { losses, skipped: known } = this.#source;
@@ -218,13 +235,19 @@ export class SourceCoverage implements Coverage {
     if (from !== known?.from || to !== known.to) await this.#update({ skipped: { from, to } });
   }
 
-  /** Records a loss if there are results from before the source's oldest row. */
+  /**
+   * Called when a query has no hold yet, so earlier losses were not recorded. If it has results
+   * from before the source's oldest row, this records a loss that protects them.
+   */
   async adoptResults(computed: WindowRange, signal: AbortSignal): Promise<void> {
     const first = await this.#rowAfterResults(computed, signal);
     if (first !== undefined) await this.#update({ losses: [this.#lossBefore(first)] });
   }
 
-  /** Ends recalculations. The results from before the source's oldest row are protected again. */
+  /**
+   * Marks recalculations as done. `recalculate` has removed the losses in its range, so if that
+   * reached before the source's oldest row, a new loss protects the results there again.
+   */
   async endRecalculations(
     ids: readonly number[],
     computed: WindowRange,
@@ -236,7 +259,8 @@ export class SourceCoverage implements Coverage {
       ({ id, isAutomatic }) => ids.includes(id) && isAutomatic !== true,
     );
     const first = ordered.length === 0 ? undefined : await this.#rowAfterResults(computed, signal);
-    // Otherwise their own losses still protect them, and an undo can end those.
+    // If no `recalculate` reached that far back, the original losses still protect those results.
+    // They are preferable to a new one, because an undo can end them.
     const hasCutLosses = first !== undefined && ordered.some(({ from }) => from < first);
     const losses = hasCutLosses ? [this.#lossBefore(windows.first(first))] : [];
     await this.#update({ recalculated: ids, losses });
@@ -266,7 +290,10 @@ export class SourceCoverage implements Coverage {
     return { table: WHOLE_SOURCE, from: MIN_TIME, to, at: this.#now, dropId: NOT_DROPPED };
   }
 
-  /** A table's first row after a loss has lost the reading from which `increase` took its step. */
+  /**
+   * Returns a loss for each table's first row after a loss. Functions such as `increase` subtract
+   * the previous row, which is gone, so the window of that first row cannot be recomputed either.
+   */
   async #lostSteps(piece: Piece, signal: AbortSignal): Promise<SourceLoss[]> {
     const steps: SourceLoss[] = [];
     for (const loss of [...this.#source.losses, ...this.#expiredRows(piece)]) {
@@ -279,13 +306,17 @@ export class SourceCoverage implements Coverage {
     return steps;
   }
 
-  /** What expiry has removed, as a loss. Nothing says which tables had rows, so `recalculate` overrules it. */
+  /**
+   * Returns what expiry has removed as a loss, for `#lostSteps`. It is unknown which tables had
+   * rows there, so the loss covers all of them, and `recalculate` narrows it.
+   */
   #expiredRows({ from, rowsEnd }: Piece): SourceLoss[] {
     const { wholeFrom, recalculations } = this;
     if (wholeFrom === -Infinity) return [];
     const loss = this.#lossBefore(this.#expiry.removedBefore);
     const isOverruled = recalculations.some((range) => range.from < rowsEnd && range.to >= from);
-    // Every table that writes steadily has its first row by the end of the first whole window.
+    // During a recalculation, the loss protects only windows up to the first whole one. A table
+    // that writes steadily has its first remaining row by then.
     return [isOverruled ? { ...loss, at: this.#parts.plan.windows.end(wholeFrom) } : loss];
   }
 

@@ -68,8 +68,8 @@ export class SourcePartitions {
   }
 
   /**
-   * Restricts a select to `only` these partitions, as far as a condition can. Others than tables
-   * need their `members` for that.
+   * Restricts a select to `only` these partitions, as far as a condition can. Partitions that are
+   * not single tables need `members` for that.
    */
   restricted(
     select: SelectStatement,
@@ -112,7 +112,7 @@ export class SourcePartitions {
   }
 }
 
-/** Divides partitions into as many as one select may name. */
+/** Divides partitions into groups that are small enough for one select to name. */
 export function inSelects<Partition>(partitions: readonly Partition[]): Partition[][] {
   const count = Math.ceil(partitions.length / PARTITIONS_MAX);
   return Array.from({ length: count }, (_, at) =>

@@ -39,8 +39,9 @@ const RECOVERIES_MAX = 64;
 export type Gap = 'replaced' | 'removed' | 'abandoned';
 
 /**
- * Encloses rows of a source table that a correction has deleted, that have left their partition, or
- * that were themselves results and were taken back. A window that this leaves without rows loses its result.
+ * A time range of a source table whose rows the results must stop counting: they were deleted by a
+ * correction, have moved to another partition, or were another query's results and were withdrawn.
+ * Unlike after a loss, a window that is left without rows loses its result.
  */
 export interface Retraction extends TimeSpan {
   /** `WHOLE_SOURCE` stands for all tables. */
@@ -52,7 +53,7 @@ export interface DeletedRows extends TimeSpan {
   readonly uid: number;
 }
 
-/** How far the source has expired, in the vgroup where it has most. */
+/** How far the source has expired. Each time is the latest among its vgroups. */
 export interface Expiry {
   /** Older rows are hidden from clients. */
   readonly cutoff: number;
@@ -71,7 +72,10 @@ export interface WrittenRows {
   readonly retractions: readonly Retraction[];
   /** Only for a rollup. */
   readonly deletes: readonly DeletedRows[];
-  /** Only for a rollup: a table is back, whose states may have missed any delete. */
+  /**
+   * Only for a rollup: a table was undropped. Its states may have missed any delete while it was
+   * dropped.
+   */
   readonly hasUndrop: boolean;
   /** If set, rows with any timestamp may have been written. */
   readonly gap: Gap | undefined;
@@ -81,7 +85,7 @@ export interface WrittenRows {
 
 /** The continuous query that reads the feed. */
 export interface FeedReader {
-  /** That of its result table. */
+  /** The uid of the query's result table. */
   readonly uid: number;
   readonly source: TableMeta;
   readonly precision: Precision;
@@ -144,13 +148,15 @@ export class StreamFeed {
 
   /**
    * Reads up to the current end of the feed. A recursive rollup reads the changes of its base too.
-   * It still needs those of the raw rows, because queries take its progress to cover them.
+   * It must still read those of the raw rows, because selects assume that its states reflect every
+   * raw row before its stored offsets.
    */
   async read(onProgress: () => void): Promise<WrittenRows> {
     const rows = await this.#readRows(onProgress);
     const { baseUid } = this.#reader;
     if (baseUid === undefined) return rows;
-    // This read ends no earlier than the first, so the offsets of that one leave nothing out.
+    // The base is read second, so this read ends no earlier than that of the rows. Returning the
+    // offsets of the first read therefore skips no change.
     const parts = await this.#readVgroups(baseUid, onProgress);
     const heads = parts.flatMap((part) => part.heads);
     const changed = heads.flatMap(({ spans, events = [] }) => [
@@ -249,7 +255,10 @@ export class StreamFeed {
     this.#saved = text;
   }
 
-  /** Whether the source includes the table of this event of its schema. */
+  /**
+   * Whether an event of the source's schema concerns the source. For a source that is one table,
+   * events of the other child tables do not.
+   */
   #concerns(event: FeedEvent): boolean {
     const { kind, uid, schemaUid } = this.#source;
     return kind === 'stable' || ('uid' in event && (event.uid === uid || event.uid === schemaUid));
@@ -277,7 +286,8 @@ export class StreamFeed {
       ...(keyTagIds.length > 0 && { keyTagIds }),
     };
     const heads: FeedHead[] = [];
-    // The unread deletes of a lost vgroup are in no feed, and its last rows may be gone.
+    // If the vgroup replaces a lost one, the feed has a gap: the unread deletes of the lost vgroup
+    // are in no feed, and its last rows may be gone.
     const isReplacement = replaces !== undefined && !this.#positions.has(vgId);
     let gap: Gap | undefined = isReplacement ? 'replaced' : undefined;
     let [position, end, recoveries] = [start, Infinity, 0];

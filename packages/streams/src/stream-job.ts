@@ -42,13 +42,16 @@ const TAG_PAUSE_MAX_MS = 300_000;
 
 /** Windows that are outdated, or that `recalculate` has named. */
 interface Backlog {
-  /** While it is `collecting`, polls add to it. None is made while it is `computing`. */
+  /**
+   * While the backlog is `collecting`, polls add to it. While it is `computing`, the feed is not
+   * read.
+   */
   readonly state: 'collecting' | 'computing';
   readonly ranges: WindowRange[];
   readonly retractions: readonly Retraction[];
-  /** The ids of the recalculations that end with it. */
+  /** The ids of the recalculations that are done once this backlog is. */
   readonly recalculations: readonly number[];
-  /** When the first were found, in epoch ms. */
+  /** When its first windows were found, in epoch ms. */
   readonly since: number;
   spentMs: number;
 }
@@ -178,7 +181,8 @@ export class StreamJob {
     if (began >= this.#tagsAt) {
       this.#state.tags = await this.#state.query.copyTags(slice);
       const tookMs = clock.monotonic() - began;
-      // One slow comparison has usually waited for a failover, and says nothing of the tables' number.
+      // The faster of the last two comparisons sets the pause. A single slow one has usually waited
+      // for a failover, and does not mean that there are many tables.
       const pause = Math.min(
         TAG_PAUSE_FACTOR * Math.min(tookMs, this.#tagsTookMs),
         TAG_PAUSE_MAX_MS,
@@ -188,7 +192,8 @@ export class StreamJob {
     }
     if (began < this.#lateAt || this.#backlog?.state === 'computing') return;
     const written = await this.#feed.read(slice.onProgress);
-    // A long read means a heavy load, which may begin a backlog.
+    // The time spent reading counts as work on late rows: a long read means heavy writing, so the
+    // backlog that this poll starts may be postponed.
     if (this.#backlog === undefined) this.#kind.noteSpent?.(this.#state, clock.monotonic() - began);
     await this.#state.coverage.refresh(written.expiry);
     await this.#state.coverage.endRefilled(written.spans, slice.signal);
@@ -246,7 +251,10 @@ export class StreamJob {
     return plan.looksBack ? all.map(({ from }) => ({ from, to: Infinity })) : all;
   }
 
-  /** The times of the rows whose windows read changed rows beyond their bounds. */
+  /**
+   * The times of unchanged rows whose windows must be recomputed too, because `twa` and `elapsed`
+   * read the nearest row beyond a window's bounds.
+   */
   async #neighboursOf(changed: readonly TimeSpan[], slice: TimeSlice): Promise<TimeSpan[]> {
     const { definition, plan, planEnvironment, table } = this.#state.query.parts;
     const times = await neighboursOfChanges(this.#state.query.partitions, changed, slice);
@@ -276,7 +284,7 @@ export class StreamJob {
     const { failed, cursor, query, coverage } = this.#state;
     const pending = Math.min(failed.oldest ?? Infinity, cursor.next, waiting);
     await this.#feed.save(query.parts.table.layout.meta, pending);
-    // Rows are released only after their results are durable.
+    // The hold advances only after the results are durable, since it lets expiry remove rows.
     await coverage.hold(pending, await oldestKept(query));
   }
 
@@ -343,7 +351,8 @@ function openFeed({ parts }: BoundQuery, host: JobHost): Promise<StreamFeed> {
     source,
     precision: planEnvironment.precision,
     isRollup: definition.rollup !== undefined,
-    // An interval is computed for all partitions at once, so it never has a row in two.
+    // Only session, state and event windows follow new tag values. An interval is computed for all
+    // partitions at once, so it cannot count a row in two of them.
     keyTagIds: (plan.rowWindows && plan.partitions?.keyTagIds) ?? [],
     baseUid: base?.uid,
   };

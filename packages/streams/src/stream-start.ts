@@ -39,7 +39,8 @@ export async function streamStart(
   const { definition, reader, plan, planEnvironment, table } = query.parts;
   const { windows, from } = plan;
   const fillsHistory = definition.options?.fillsHistory ?? true;
-  // No clock tells when such windows begin, so all count as computed, and every row is a late one.
+  // Session, state and event windows do not start by the clock. So the cursor starts at the end of
+  // time, and every row is handled as a late one.
   if (plan.rowWindows !== undefined) {
     const unsureFrom = fillsHistory ? -Infinity : planEnvironment.now;
     return { next: endOfTime(query.parts), hasResults: false, unsureFrom };
@@ -57,14 +58,16 @@ export async function streamStart(
   const writesOpen = definition.options?.maxDelayMs !== undefined;
   const resumed = writesOpen ? (completeBefore ?? afterLast) : afterLast;
   const next = Math.max(begin, await oldestKept(query), resumed);
-  // A table with a layout of its own may have had rows before the stream.
+  // The last row proves no progress if it may be an open window's, or if the result table has its
+  // own layout and so may have had rows before the stream. All windows are then compared.
   const isSure = plan.isBasic && !writesOpen;
   return { next, hasResults: last !== undefined, ...(!isSure && { unsureFrom: begin }) };
 }
 
 /**
- * Queries rely on a rollup's stored progress, so it resumes exactly there. Without one it goes over
- * all windows. Throws TaosError while a base that alone has the windows before `wholeFrom` is not ready.
+ * A rollup resumes exactly at its stored progress, because selects rely on that. Without stored
+ * progress, it goes over all windows. A recursive rollup can get the windows before `wholeFrom`
+ * only from its base, so this throws TaosError until the base has computed them.
  */
 export async function rollupStart(
   query: BoundQuery,

@@ -4,7 +4,7 @@ import { WHOLE_SOURCE } from '@tdnode/contracts';
 import type { SourcePartitions } from './source-partitions.ts';
 import { readBatches, type TimeSlice } from './stream-reads.ts';
 
-/** After this many failed selects, a partition that fails is no longer searched for its sound windows. */
+/** After this many failed selects, the windows of a failing partition are not bisected further. */
 export const WINDOW_SEARCH_ERRORS = 200;
 
 /** Returns an error of the query's select if rows have caused it, and throws any other. */
@@ -14,7 +14,8 @@ export async function asValueError(
   slice: TimeSlice,
 ): Promise<TaosError> {
   if (!(error instanceof TaosError) || error.code !== ErrorCode.TSC_INVALID_OPERATION) throw error;
-  // An error of the select itself, such as a missing column, comes without rows too.
+  // Run the select over an empty range. An error that does not depend on rows, such as a missing
+  // column, is then thrown again.
   for await (const _ of readBatches(parts.plan.selectOf(0, 0), parts.reader, slice.signal))
     slice.onProgress();
   return error;
@@ -30,7 +31,7 @@ export function describeValueError(
   return `cannot compute ${windows}${table}: ${detail ?? message}`;
 }
 
-/** The search for the cause goes on in each half. */
+/** Splits a list for one step of a bisection. */
 export function halves<T>(items: readonly T[]): T[][] {
   const middle = Math.ceil(items.length / 2);
   return [items.slice(0, middle), items.slice(middle)];
