@@ -3,9 +3,9 @@
  * has every acknowledged write and may serve reads without asking its followers.
  *
  * After a message from its leader, a follower neither campaigns nor votes for an election timeout.
- * If their connection breaks, it waits only as long as it has pledged. The follower counts a pledge
- * from the heartbeat's arrival and the leader from its sending, so no delay can make the lease
- * outlast it.
+ * If their connection breaks, it waits only for its *pledge*: a shorter time that it has promised
+ * in its response to a heartbeat. The follower counts a pledge from the heartbeat's arrival and the
+ * leader from its sending, so no delay can make the lease outlast it.
  */
 import type { Pledge } from '../messages/pledge.ts';
 import { electorate } from './config.ts';
@@ -14,10 +14,13 @@ import { majority } from './quorum.ts';
 import { currentConfig, type CoreState, type LeaderState } from './state.ts';
 import { ARBITRATOR, NO_REPLICA, type ReplicaId } from './types.ts';
 
-/** The ticks from the last one to the end of the lease; negative if it ended before. */
+/**
+ * The ticks from the most recent tick to the end of the lease; negative if it has already ended.
+ */
 export function leaseTicks(state: CoreState, leading: LeaderState): number {
   if (leading.followers.size === 0) return Infinity;
-  // Pledges do not hold against a successor that has been told to campaign.
+  // During a leadership transfer there is no lease, because followers may vote for the transfer
+  // target despite their pledges.
   if (leading.hasSentTimeoutNow && leading.transferTo !== NO_REPLICA) return -Infinity;
   const ends = electorate(currentConfig(state)).map((id) => endTickOf(state, leading, id));
   let latest = -Infinity;

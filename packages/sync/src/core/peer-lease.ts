@@ -1,6 +1,6 @@
 import type { Pledge } from '../messages/pledge.ts';
 
-/** Every message from a leader binds its follower for this long, whatever it asks for. */
+/** Every message from a leader counts as a pledge of this many heartbeats, whatever it asks for. */
 export const MIN_PLEDGE_HEARTBEATS = 3;
 /** A lease ends this much before its pledge, because voters count time in ticks. */
 const MARGIN_HEARTBEATS = 1;
@@ -49,9 +49,10 @@ export class PeerLease {
   }
 
   /**
-   * A response that does not say when its request was sent. That was not before the election, which
-   * lets a new leader read before its first heartbeat. An older release never says it, so its
-   * responses must count from their arrival, or reads would stop during an upgrade.
+   * Handles a response that does not say when its request was sent. It counts as sent at the
+   * election, the earliest possible time, which lets a new leader read before its first heartbeat.
+   * Peers of an older release never give the time, so their responses count from their arrival;
+   * otherwise reads would stop during an upgrade.
    */
   onUndatedResponse(nowTick: number, timing: Timing): void {
     const sentTick = this.#isOlderRelease ? nowTick : 0;
