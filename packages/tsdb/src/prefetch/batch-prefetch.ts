@@ -27,7 +27,8 @@ export class BatchPrefetch {
     this.#indexed = files;
     const start = { file: this.#numbers.get(files[0]!)!, page: 0 };
     const beyond = positionOf({ file: this.#numbers.get(last)! + 1, page: 0, block: 0 }, false);
-    // The scout of the blocks has read the indexes too, if it has come that far.
+    // Nothing is left to load if the scout of the blocks has passed these files: it has read their
+    // indexes.
     if (this.#scoutOfBlocks(start).hasReached(beyond)) return;
     const region = { ...this.#region, files, readBy: 'index' } as const;
     new RegionScout(this.#prefetcher, region, WHOLE_REGION).reach(Infinity);

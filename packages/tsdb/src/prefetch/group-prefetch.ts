@@ -8,8 +8,8 @@ import { RegionScout, coldQuery } from './region-scout.ts';
 import { firstTableFrom } from './region.ts';
 
 /**
- * The runs of each lane that the start of a table has. A cursor looks up the second when it returns
- * the first, so with three, a reader of one block needs nothing more.
+ * The number of runs per lane that are loaded for the `start` of a table. A cursor looks up the
+ * second run when it returns the first, so three are enough for a reader of one block.
  */
 export const START_RUNS = 3;
 /** A query reads from a few groups at a time: for example the current and the next, of rows and of rollup states. */
@@ -20,7 +20,7 @@ export interface TableGroup {
   /** Ascending. */
   readonly tids: Uint32Array;
   readonly spec: CursorSpec;
-  /** `newest` is one run. */
+  /** With `newest`, only each table's newest run is loaded. */
   readonly reach: Reach | 'newest';
 }
 
@@ -66,7 +66,8 @@ export class GroupPrefetch implements TablePrefetch {
     this.#spec = spec;
     this.#reach = reach;
     this.#gaps = gaps;
-    // A cursor begins with the first run of every lane, however old its partition is.
+    // The `start` of a table is loaded for each lane, because a cursor opens the first run of every
+    // lane, however old its partition is.
     this.#scouts = (reach === 'all' ? [files] : lanes).map(scoutOf);
     groupsOf.set(prefetcher, [this, ...earlier.slice(0, REMEMBERED_GROUPS - 1)]);
   }
@@ -76,7 +77,10 @@ export class GroupPrefetch implements TablePrefetch {
     return groupsOf.get(prefetcher)?.some((group) => group.#covers(tid, spec)) === true;
   }
 
-  /** The gaps that suit the query, by the tables that it has announced. */
+  /**
+   * The kind of gaps to read for this query: `narrow` if all its groups so far had the same single
+   * table.
+   */
   static gapsOf(prefetcher: Prefetcher): Gaps {
     const newest = groupsOf.get(prefetcher)?.[0];
     return newest === undefined ? 'narrow' : newest.#gaps;

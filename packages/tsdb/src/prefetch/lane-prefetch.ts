@@ -6,13 +6,19 @@ import { GroupPrefetch, START_RUNS } from './group-prefetch.ts';
 import { RegionScout } from './region-scout.ts';
 import { positionOf, type Place } from './region.ts';
 
-/** Loads a lane of a cursor ahead of it, from where its table's group has stopped. */
+/**
+ * Loads a lane of a cursor ahead of it, beyond the runs that its table's `GroupPrefetch` has
+ * loaded.
+ */
 export class LanePrefetch {
   readonly #prefetcher: Prefetcher;
   readonly #files: readonly SegmentFile[];
   readonly #spec: CursorSpec;
   readonly #missesBefore: number;
-  /** The runs that need no scout, as long as the query does not miss. */
+  /**
+   * The number of runs that are already loaded. They need no scout, unless the query misses the
+   * cache.
+   */
   #loadedRuns: number;
   #scout: RegionScout | undefined;
 
@@ -32,7 +38,8 @@ export class LanePrefetch {
 
   /** Follows the lookup of a run, in file number `file` of the lane and in its page `page`. */
   reach(run: StoredRun, file: number, page: number): void {
-    // The last loaded run needs the scout already, since the next step looks up the one after it.
+    // The scout starts at the last loaded run already, since the cursor's next step looks up the
+    // run after it.
     if (--this.#loadedRuns > 0 && this.#prefetcher.misses === this.#missesBefore) return;
     const { descending } = this.#spec;
     const inOrder = descending ? this.#files.length - 1 - file : file;

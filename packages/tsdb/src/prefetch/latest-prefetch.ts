@@ -1,7 +1,7 @@
 /**
  * Loads the newest runs of tables whose latest values are not known yet. A query asks for a few
- * hundred tables at a time, which would take a round trip for each page of the index. So if they
- * are consecutive, more and more of the tables after them are loaded too.
+ * hundred tables at a time, which would cost one wait for the disk per page of the index. So if
+ * their tids are consecutive, a growing number of the following tables is loaded too.
  */
 import type { Prefetcher } from '@tdnode/common';
 import type { CursorSpec, LatestSpec } from '../cursor/scan.ts';
@@ -58,13 +58,19 @@ export function prefetchLatest(
   group.wait();
 }
 
-/** Twice as many as before, unless those took a good part of a round. */
+/**
+ * The number of further tables to load: twice as many as last time, but only as many as are
+ * expected to fill half a round.
+ */
 function followingTables({ first, last, group }: LoadedSpan, roundBytes: number): number {
   const growth = Math.min(2, roundBytes / 2 / Math.max(1, group.bytes));
   return Math.min(MAX_FOLLOWING_TABLES, Math.floor((last - first + 1) * growth));
 }
 
-/** A block's statistics have the last value of a column without NULLs. */
+/**
+ * A block's rows are loaded only if a column has NULLs, since the statistics have the last value of
+ * any other.
+ */
 function newestOf({ colIds, types }: LatestSpec): CursorSpec {
   return {
     colIds,

@@ -1,6 +1,9 @@
 import type { FileRange } from '@tdnode/common';
 
-/** A disk reads this much in less time than another request takes. */
+/**
+ * The widest gap that is read to join two ranges. A disk reads this much faster than it serves
+ * another request.
+ */
 const MAX_GAP_BYTES = 128 << 10;
 /** The system reads whole pages of this size, so a smaller gap costs nothing. */
 const PAGE_BYTES = 4096;

@@ -2,7 +2,10 @@ import { coldPrefetcher, type Prefetcher } from '@tdnode/common';
 import type { Region } from './region.ts';
 import { Rounds, type Round, type RoundOptions } from './rounds.ts';
 
-/** After this many misses, a query's own guess of which blocks it decodes is ignored. */
+/**
+ * After this many cache misses, a scout loads all wanted blocks, and ignores the query's guess of
+ * which ones it will decode.
+ */
 const MAX_TRUSTED_MISSES = 3;
 
 /** The running query's prefetcher, if it is cold. Background jobs load whole files instead. */
@@ -11,10 +14,15 @@ export function coldQuery(): Prefetcher | undefined {
   return prefetcher?.priority === 'query' ? prefetcher : undefined;
 }
 
-/** How far a scout goes by itself: a round beyond its reader, or until it has loaded a round's bytes. */
+/**
+ * How far a scout loads ahead: one round beyond its `reader`, or up to a `budget` of one round's
+ * bytes.
+ */
 export type Lead = 'reader' | 'budget';
 
-/** Loads a region ahead of its reader, one round after another. */
+/**
+ * A *scout* loads a region into the system's cache ahead of its reader, one round after another.
+ */
 export class RegionScout {
   /** What it has asked for so far, cached or not. */
   bytes = 0;
@@ -47,7 +55,10 @@ export class RegionScout {
     return this.#state === 'complete';
   }
 
-  /** Whether the query has missed the cache since the scout began, which may have skipped what it needs. */
+  /**
+   * Whether the query has missed the cache since the scout began. The scout may then have skipped
+   * blocks that the query needs, and should be replaced.
+   */
   get isOutdated(): boolean {
     return this.#prefetcher.misses !== this.#missesBefore;
   }

@@ -121,7 +121,10 @@ export class Rounds {
     }
   }
 
-  /** A batch scan leaves out of its blocks the tables whose rows overlap those of another file. */
+  /**
+   * Whether a batch scan may split this file's blocks, and so decode more than was guessed. It does
+   * that for tables whose rows overlap those of another file.
+   */
   #maySplitBlocks(number: number): boolean {
     const { files, readBy } = this.#region;
     const { tsFirst, tsLast } = this.#fileAt(number).entry.info;

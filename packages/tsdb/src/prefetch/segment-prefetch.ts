@@ -1,7 +1,8 @@
 /**
- * Loads a segment ahead of background work that goes through its pages and blocks once. A page
- * follows its blocks in the file but is read before them, and the work may skip blocks. So whatever
- * lies far ahead is loaded by itself, and the rest sequentially.
+ * Loads a segment ahead of background work that goes through its pages and blocks once. The file is
+ * loaded sequentially, except for parts that lie far ahead, which are loaded separately. That is
+ * needed because an index page follows its blocks in the file but is read before them, and because
+ * the work may skip blocks.
  */
 import { SequentialPrefetch, type WantedRange } from '@tdnode/common';
 import type { PageEntry } from '../segment/segment-index.ts';
@@ -24,7 +25,10 @@ const FETCHED_AHEAD_BYTES = 64 << 10;
 export class SegmentPrefetch {
   readonly #file: ListedFile;
   readonly #sequential: SequentialPrefetch | undefined;
-  /** Held to the end, because an idle root leaves memory, and format 1 reads its pages from there. */
+  /**
+   * Kept in the system's cache until `close`: an unused root is dropped from memory and read again,
+   * and format 1 has its pages in the root.
+   */
   readonly #root: HeldRanges;
   readonly #farParts: HeldRanges;
   /** The offsets of the blocks among `#farParts`. */

@@ -126,7 +126,9 @@ export class CompactionPlanner {
     return this.#requested(scope).length > 0;
   }
 
-  /** Describes the lacking space if that is all that keeps the request for all files from going on. */
+  /**
+   * Describes the missing disk space, if only that holds up a requested compaction of all files.
+   */
   get lack(): string | undefined {
     const { meter, room } = this.#host;
     const files = this.#requested('all');
@@ -142,7 +144,10 @@ export class CompactionPlanner {
     return [...files].reduce((sum, { info }) => sum + info.sizeBytes, 0);
   }
 
-  /** Whether files pile up for lack of time. If room is lacking, taking time from writes would not help. */
+  /**
+   * Whether files pile up because compaction gets too little time. It is false if disk space is the
+   * obstacle, since taking time from writes would not help then.
+   */
   get isBehind(): boolean {
     return this.#hasRoom && this.#current.plans.some(({ files }) => files.length >= BEHIND_FILES);
   }
@@ -220,7 +225,8 @@ export class CompactionPlanner {
     const mergeable = this.#mergeable();
     const merges = planCompactions(mergeable, context.sizes);
     const inMerges = new Set(merges.flat());
-    // These would soon be rewritten again. Any other file is cleaned alone, which decodes no long run.
+    // A file that a merge would soon rewrite again is cleaned together with others. Any other file
+    // is cleaned alone, which needs no decoding of long runs.
     const awaitsMerge = (file: SegmentEntry): boolean =>
       inMerges.has(file) || hasShortRuns([file], context.sizes);
     const together = planRewrites(

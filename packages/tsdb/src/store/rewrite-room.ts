@@ -3,7 +3,10 @@ import type { SegmentEntry } from '../manifest/manifest.ts';
 import type { SpaceMeter } from '../usage/space-meter.ts';
 import type { Job } from './background.ts';
 
-/** A rewrite that outgrew its estimate is next expected to write this many times as much as it got to. */
+/**
+ * If a rewrite exceeded its estimate and ran out of space, the next attempt is estimated at this
+ * multiple of the bytes that it had written.
+ */
 const GROWTH = 1.5;
 /** The pause after a rewrite has run out of space. It doubles, since the room may come and go. */
 const MIN_PAUSE_MS = 1000;
@@ -13,9 +16,12 @@ const MAX_PAUSE_MS = 300_000;
 export const RECHECK_MS = 500;
 
 const MIB = 1024 ** 2;
-/** A disk with less headroom is small. */
+/** The headroom of a large disk. A disk with less counts as small in `maxFileBytes`. */
 const FULL_HEADROOM_BYTES = 1024 * MIB;
-/** A size limit removes about this part of the rows at once, and rewrites the file in which they end. */
+/**
+ * Under `max_size`, a file is at most this fraction of the vnode's share. One removal takes about
+ * that fraction of the rows, and must rewrite the file that contains its cut.
+ */
 const LIMITED_FILE_SHARE = 1 / 20;
 
 /** The parts of the store that `RewriteRoom` uses. */
@@ -29,14 +35,17 @@ export interface RoomHost {
   sizeShare(): number;
 }
 
-/** What a failed rewrite has shown about a file. It holds until more of the file is garbage. */
+/**
+ * What a rewrite that ran out of space has shown about an input file. It is ignored once the file's
+ * `garbageBytes` have changed.
+ */
 interface Setback {
   readonly garbageBytes: number;
   readonly outputBytes: number;
   readonly pauseMs: number;
   /** Monotonic. */
   readonly retryAt: number;
-  /** The room at its start. */
+  /** The space that was available when the rewrite started. */
   readonly room: number;
 }
 
@@ -57,7 +66,10 @@ export class RewriteRoom {
     return this.#host.account().roomFor('rewrite');
   }
 
-  /** The limit of a merged file. In a shortage, a small disk lends a rewrite about half its headroom. */
+  /**
+   * The largest file that a compaction should produce. On a small disk it is half the headroom,
+   * because a rewrite gets about that much in a shortage, and could not rewrite a larger file.
+   */
   get maxFileBytes(): number {
     const { headroomBytes } = this.#host.account();
     const isSmallDisk = headroomBytes > 0 && headroomBytes < FULL_HEADROOM_BYTES;
@@ -121,7 +133,10 @@ export class RewriteRoom {
     };
   }
 
-  /** Called when no rewrite can start. One shortage is logged once. */
+  /**
+   * Records that no rewrite can start until `bytes` are available; 0 ends the wait. Each wait is
+   * logged once.
+   */
   waitFor(bytes: number): void {
     const { logger, dir } = this.#host;
     if (bytes > 0 && !this.#hasLogged)

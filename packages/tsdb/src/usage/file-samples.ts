@@ -48,7 +48,8 @@ class Sampler implements FileVisitor {
       this.#bytesToNext -= runs.rows[run]! * bytesPerRow;
       for (; this.#bytesToNext < 0; this.#bytesToNext += this.#stepBytes) {
         const first = runs.tsFirst[run]!;
-        // Often all runs of a file have the same times, so the samples must take different rows of them.
+        // The runs of a file often cover the same times, so each sample takes another position
+        // within its run. Otherwise all samples would have the same time.
         const place = (this.times.length * GOLDEN_RATIO) % 1;
         this.tids.push(runs.tid[run]!);
         this.times.push(first + Math.floor(place * (runs.tsLast[run]! - first)));

@@ -29,7 +29,10 @@ export interface FileSpace {
   readonly unlistedDropBytes: number;
   /** Whether values of a dropped or purged column were found. */
   readonly hasDroppedColumns: boolean;
-  /** The rest, by `keep`, so that the passing of time needs no new measurement. */
+  /**
+   * The remaining bytes with their time range, by `keep`. The expired part can thus be estimated at
+   * any later time without a new measurement.
+   */
   readonly served: ReadonlyMap<number, TimedBytes>;
 }
 
@@ -42,8 +45,9 @@ export interface SpaceRules {
 }
 
 /**
- * The owner of a live table is its `keep`, and that of a dropped one is `dropped` minus its uid.
- * `mixed` tables have bytes of several purposes.
+ * An *owner* is a number under which tables are counted together. A live table's owner is its
+ * `keep`, and a dropped table's is `dropped` minus its uid. `mixed` tables have bytes of several
+ * purposes.
  */
 const Owner = { purged: -1, moved: -2, mixed: -3, dropped: -4 } as const;
 

@@ -17,7 +17,10 @@ import { ALL_LIVE, type TableStates } from './table-states.ts';
 
 /** Rows expire without any event, so a pass is also due after this long. */
 const REFRESH_MS = 10_000;
-/** Drops may never pause, so after `BURST_MS` of passes the meter rests `REST_FACTOR` times as long. */
+/**
+ * Drops can keep the meter busy without end. So after `BURST_MS` of passes it rests `REST_FACTOR`
+ * times as long.
+ */
 const BURST_MS = 20;
 const REST_FACTOR = 25;
 const MAX_REST_MS = 30_000;
@@ -100,7 +103,10 @@ export class SpaceMeter {
     this.#droppedBelow = seq;
   }
 
-  /** Has the whole index of each file below `seq` read, because nothing else reveals purged columns. */
+  /**
+   * Makes the next pass read the whole index of each file below `seq`, because nothing else reveals
+   * purged columns.
+   */
   inspect(seq: number): void {
     this.#inspections++;
     this.#inspectedBelow = seq;
