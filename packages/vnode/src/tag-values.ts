@@ -16,8 +16,9 @@ import { visitTags } from './meta/tag-codec.ts';
 const STEP_TABLES = 1024;
 
 /**
- * Serves `vnode.tagValues`. Dropped tables and tags count, since they can come back. Of a tag that is
- * set meanwhile, the guard has the old value, and the mnode already knows the new one.
+ * Serves `vnode.tagValues`. It includes dropped tables and tags, since those can come back. If a
+ * tag is set during the scan, no value is missed: `tagGuard` records the old one, and the mnode was
+ * told the new one in advance.
  */
 export async function readTagValues(meta: Meta, lastSplit: number): Promise<VnodeTagValues> {
   const { lastChange, tables, tagGuard } = meta;
@@ -51,7 +52,8 @@ export async function findUnlistedTags(
       if (listed.has(hash)) return;
       const anyHash = tagValueHash(uid, colId, ANY_VALUE);
       const tag = schema.tags.find((one) => one.colId === colId);
-      // No select chooses vgroups by a dropped tag, or by a FLOAT, which vnodes round.
+      // A missing value is harmless if selects do not choose vgroups by it: that of a dropped tag,
+      // of a FLOAT (which vnodes round), or of a tag that is listed as having any value.
       if (tag === undefined || tag.type === SqlType.FLOAT || listed.has(anyHash)) return;
       unlisted.push({ table: meta.name(tid), tag: tag.name, hash, anyHash });
     });
@@ -60,7 +62,10 @@ export async function findUnlistedTags(
   return unlisted.slice(0, MAX_UNLISTED_TAGS);
 }
 
-/** Visits the tables that the splits up to `lastSplit` have left here, for as long as `visit` returns true. */
+/**
+ * Visits the vnode's tables, except those that the splits up to `lastSplit` have moved away. It
+ * stops when `visit` returns false.
+ */
 async function visitTables(
   meta: Meta,
   lastSplit: number,

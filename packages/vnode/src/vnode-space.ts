@@ -9,8 +9,9 @@ import type { SegmentSpace } from './segment-space.ts';
 import type { UndoLog } from './undo/undo-log.ts';
 
 /**
- * The WAL counts towards `max_size` up to these parts of it. It is larger only while a flush, a backup
- * or a follower is behind, and that must not cost any rows.
+ * The WAL counts towards the vnode's share of `max_size` only up to these fractions of that share.
+ * It grows larger only while a flush, a backup or a follower is behind, and such a delay must not
+ * cause old rows to be removed.
  */
 const COUNTED_SHARES = { wal: 1 / 20, retainedWal: 1 / 10 };
 
@@ -25,7 +26,7 @@ interface Owners {
   readonly replica: Replica;
 }
 
-/** Reads no file. */
+/** Returns a vnode's bytes by purpose, without reading a file. */
 export function spaceOf(vnode: Owners, stats: ReturnType<Store['stats']>): VnodeSpace {
   const { account, store, log, segmentSpace: segments } = vnode;
   const undo = vnode.undo.usage();
@@ -69,7 +70,11 @@ export function spaceOf(vnode: Owners, stats: ReturnType<Store['stats']>): Vnode
 
 type Sized = readonly [key: number, bytes: number];
 
-/** `all` begins with the oldest. Joined neighbours get the key of their newest, with which all are gone. */
+/**
+ * Turns `all`, which is sorted oldest first, into at most `HOLDINGS_PER_KIND` holdings by merging
+ * neighbours. A merged holding has the key of its newest item, because all its bytes are free only
+ * once that item is given up.
+ */
 export function holdingsOf(kind: Holding['kind'], all: readonly Sized[]): Holding[] {
   const sized = all.filter(([, bytes]) => bytes > 0);
   const step = Math.ceil(sized.length / HOLDINGS_PER_KIND);

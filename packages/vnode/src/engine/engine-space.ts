@@ -8,22 +8,31 @@ import {
 } from '@tdnode/common';
 import type { VnodeSpace } from '@tdnode/contracts';
 
-/** A disk is reviewed before writes of 1 GB/s could take an eighth of its free space. */
+/**
+ * Sets the interval between reviews of a disk: 1 ms for each 8 MB that are free. In that time,
+ * writes of 1 GB/s take an eighth of the free space.
+ */
 const FREE_BYTES_PER_MS = 8_000_000;
 const MIN_REVIEW_MS = 2;
 const MAX_REVIEW_MS = 10_000;
-/** At this interval or more, the watchdog's readings are recent enough. */
+/**
+ * If reviews are at least this far apart, they use the watchdog's reading of the free space instead
+ * of taking their own.
+ */
 const WATCHDOG_MS = 2000;
 
 /** Flushes start, and then writes wait, when the WAL of unflushed rows exceeds these shares of the free space. */
 const FLUSH_SHARE = 1 / 4;
 const WAIT_SHARE = 1 / 2;
-/** Each write must leave the WAL within this share, so that a burst between two reviews can be flushed. */
+/**
+ * A write is admitted only if the unflushed WAL stays within this share of the free space. This
+ * leaves room for the flush even if a burst arrives between two reviews.
+ */
 const ADMIT_SHARE = 3 / 4;
 /** A smaller WAL is not worth a flush. */
 const MIN_FLUSH_BYTES = 128 * 1024;
 
-/** After this, writes take what space there is. */
+/** The longest time for which writes wait for space. After it, they use whatever is free. */
 export const MAX_SPACE_WAIT_MS = 15_000;
 
 /** The part of a vnode that `EngineSpace` looks at. */
@@ -48,8 +57,12 @@ export interface EngineSpaceHost<Vnode extends SpaceUser> {
 }
 
 /**
- * One engine's part in the account of one disk. It enters what its vnodes hold, flushes while their
- * rows still fit, and makes writes and leaders' records wait while space is being freed for them.
+ * Keeps one engine from filling a disk with rows that it could not flush. A periodic *review*
+ * enters the sizes of the engine's vnodes in the disk's account, flushes early, and makes writes
+ * and replicated records wait while space is being freed.
+ *
+ * For example, with 400 MiB free, an unflushed WAL of more than 100 MiB starts a flush of the vnode
+ * with the largest WAL. Above 200 MiB, writes wait for that flush, for at most 15 s.
  */
 export class EngineSpace<Vnode extends SpaceUser> {
   readonly #host: EngineSpaceHost<Vnode>;
@@ -60,7 +73,10 @@ export class EngineSpace<Vnode extends SpaceUser> {
   #holdsWrites = false;
   /** Bytes admitted since the last review, which the account does not have yet. */
   #admittedBytes = 0;
-  /** The last bytes that `admit` has put off, and when it began to do so, in monotonic ms. */
+  /**
+   * The size of the last write that `admit` found too large, and since when writes have not fitted,
+   * in monotonic ms.
+   */
   #overflow: { readonly bytes: number; readonly since: number } | undefined;
 
   constructor(host: EngineSpaceHost<Vnode>) {
@@ -73,8 +89,9 @@ export class EngineSpace<Vnode extends SpaceUser> {
   }
 
   /**
-   * Whether `bytes` may go into a WAL now; they are then counted. Otherwise the writes that have
-   * waited, or a follower's backlog, could fill the disk with a WAL that has no room for its flush.
+   * Whether `bytes` may be appended to a WAL now; if so, they are counted. Without this check, the
+   * writes that have waited, or a follower's backlog, could arrive all at once and leave no room to
+   * flush them.
    */
   admit(bytes: number): boolean {
     const { account } = this.#host;
@@ -88,9 +105,12 @@ export class EngineSpace<Vnode extends SpaceUser> {
     return true;
   }
 
-  /** Notes bytes that do not fit. Returns whether they can wait. */
+  /**
+   * Records that a write of `bytes` does not fit. Returns true if it should wait, and false if it
+   * should be admitted anyway.
+   */
   #putOff(bytes: number): boolean {
-    // On a disk in another state, the replica decides what it takes.
+    // If the disk is full, failed or stalled, the replica itself decides which records it accepts.
     if (this.#host.diskState() !== 'ok') return false;
     const now = this.#host.clock.monotonic();
     this.#overflow = { bytes, since: this.#overflow?.since ?? now };
@@ -99,7 +119,10 @@ export class EngineSpace<Vnode extends SpaceUser> {
     return now - this.#overflow.since < MAX_SPACE_WAIT_MS;
   }
 
-  /** Reviews the disk if that is due. Returns whether it has started a flush or sent a frame. */
+  /**
+   * Reviews the disk if a review is due. Returns whether that started a flush or asked a leader to
+   * pause writes.
+   */
   balance(): boolean {
     const { account, clock } = this.#host;
     const now = clock.monotonic();
@@ -108,12 +131,16 @@ export class EngineSpace<Vnode extends SpaceUser> {
       return false;
     if (safeMs < WATCHDOG_MS) this.#measure();
     const hasOutput = this.#review(now);
-    // Counted from the end, since many vnodes may take longer than the interval.
+    // The interval starts when the review ends, since a review of many vnodes can take longer than
+    // the interval itself.
     this.#reviewedAt = clock.monotonic();
     return hasOutput;
   }
 
-  /** To be called with a status report, whose shortfall must not be older than its vnodes' figures. */
+  /**
+   * Call this for each status report. In a shortage it measures the disk again, so that the
+   * reported shortfall is as recent as the reported sizes of the vnodes.
+   */
   refresh(): void {
     if (this.#host.account.lastShortfall === 0) return;
     this.#measure();
@@ -123,7 +150,7 @@ export class EngineSpace<Vnode extends SpaceUser> {
   #measure(): void {
     const { account, logger } = this.#host;
     const state = this.#host.diskState();
-    // It could block this thread.
+    // Asking such a disk for its free space could block this thread.
     if (state === 'failed' || state === 'stalled') return;
     try {
       account.measure();
@@ -155,15 +182,17 @@ export class EngineSpace<Vnode extends SpaceUser> {
     const waitingBytes = host.waitingBytes() + (this.#overflow?.bytes ?? 0);
     this.#share.set('delayed', isBlocked && account.isCritical ? waitingBytes : 0);
     this.#holdsWrites = now - (this.#blockedSince ?? -Infinity) < MAX_SPACE_WAIT_MS;
-    // A full follower already takes no rows, and its group goes on without it.
+    // A follower with a full disk asks for no pause: it accepts no rows anyway, and the other
+    // replicas continue without it.
     const mustAsk = this.#holdsWrites && host.diskState() === 'ok';
     const asked = mustAsk ? users.filter(({ vnode }) => vnode.replica.askForPause()) : [];
     return next !== undefined || asked.length > 0;
   }
 
   /**
-   * Whether an early flush should wait, like the writes, for the space that is being freed. One whose
-   * WAL is retained frees nothing, and would take the room of the rows that leaders have already sent.
+   * Whether a vnode's early flush should wait for the space that is being freed, as writes do. It
+   * waits if it may not fit, or if the vnode retains its WAL: the flush would then free nothing,
+   * and would take the space for the rows that leaders have already sent.
    */
   #defers({ wal, retainedWal }: VnodeSpace, now: number): boolean {
     const isOverdue = now - (this.#blockedSince ?? now) >= MAX_SPACE_WAIT_MS;
@@ -172,7 +201,10 @@ export class EngineSpace<Vnode extends SpaceUser> {
     return retainedWal > 0 || wal > account.settledBytes - account.total('written');
   }
 
-  /** Whether space is critically short, and enough of it can be freed. Otherwise waiting is useless. */
+  /**
+   * Whether the disk is critical, and giving up kept data, garbage and the output of running work
+   * would end that. Writes wait for space only in this case, since otherwise none would come.
+   */
   get #mayBeRelieved(): boolean {
     const { account } = this.#host;
     const { criticalBytes } = account;

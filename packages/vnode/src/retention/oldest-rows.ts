@@ -20,7 +20,8 @@ function* oldestRowsOf(vnode: Vnode, bytes: number): Generator<void, OldestRows 
   if (samples === undefined) return undefined;
   const times = timeArithmetic(options.precision);
   const now = retention.timeAt(retention.nowMs);
-  // The newest rows stay, even if forecasts take all the space.
+  // Rows with future times, such as forecasts, are left out. A cut thus never passes the present,
+  // even if those rows take all the space.
   const past = samples.filter(({ time }) => time < now);
   const { sizeBytes = 0, live, expired } = vnode.space;
   const bins = binsOf(past, (time) => Math.floor(times.toMs(time)));
@@ -36,7 +37,10 @@ function classOf(meta: Meta, tid: number): RowClass {
   return isStateTableName(schema.name) ? 'spared' : 'removable';
 }
 
-/** Joins neighbours, so that there are few enough for one response. A millisecond is never divided. */
+/**
+ * Merges neighbouring samples into bins, so that they fit into one response. The samples of one
+ * millisecond share a bin.
+ */
 function binsOf(samples: readonly RowSample[], toMs: (time: number) => number): RowBin[] {
   const samplesPerBin = Math.ceil(samples.length / MAX_ROW_BINS);
   const bins: RowBin[] = [];

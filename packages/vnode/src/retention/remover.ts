@@ -15,13 +15,14 @@ import type { Retention, RetentionHost } from './retention.ts';
 import { RowSurvey, type SurveyScope, type SurveyedPart } from './row-survey.ts';
 import { SizeCuts } from './size-cuts.ts';
 
-/** The holds of an older order may be outdated, and the next one is due. */
+/** An order expires after this long, since its holds may be outdated and the next order is due. */
 const ORDER_LIFE_MS = 60_000;
 /** The pause before an order that could not be carried out is tried again. */
 const RETRY_MS = 1000;
 /**
- * A `keep` that is shorter than the database's, or than a partition, does not wait for the end of a partition.
- * Its rows are deleted at intervals of this fraction of that `keep`, which makes deletes few and large.
+ * Rows whose `keep` is shorter than the database's, or than a time partition, are deleted without
+ * waiting for their whole partition to expire. That happens at intervals of this fraction of their
+ * `keep`, which makes the deletes few and large.
  */
 const SHORT_KEEP_SLACK = 1 / 24;
 

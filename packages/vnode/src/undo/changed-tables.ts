@@ -23,7 +23,10 @@ export function correctedTables(
   return schema && pin(before, schema, tids, { from: group.tsMin, to: group.tsMax });
 }
 
-/** The tables of a payload's deletes come last, so that an undo writes their rollups' states first. */
+/**
+ * Returns the tables whose rows a payload deletes, preceded by the state tables of their rollups.
+ * An undo writes them back in that order.
+ */
 export function deletedTables(
   before: BeforeRecord,
   changes: readonly Change[],
@@ -32,7 +35,7 @@ export function deletedTables(
   const { meta } = before;
   const deletes = changes.filter((change) => change.kind === 'deleteRows');
   const lastSplit = changes.find((change) => change.kind === 'placement')?.lastSplit ?? 0;
-  // The rows that a split has left behind are not their tables' current ones.
+  // Skip the tables that a split has moved away: their current rows are in another vgroup.
   const isOwn = (tid: number): boolean =>
     meta.tables.has(tid) && (meta.marks.moved.get(meta.tables.uid(tid)) ?? Infinity) > lastSplit;
   const tids = Uint32Array.from(deletes.flatMap((one) => tidsOfDelete(meta, one)).filter(isOwn));
@@ -41,7 +44,8 @@ export function deletedTables(
   const source = meta.schemaOf(tids[0]!)!;
   const states = rollups.flatMap((rollup) => {
     const schema = meta.schema(rollup.uid);
-    // Later windows are computed again from the rows that an undo brings back.
+    // Only the states before `end` are saved. Later windows can be computed again from the rows
+    // that an undo brings back.
     const end = Math.max(rollup.before, source.expiry.removedBefore);
     if (schema === undefined || from >= end) return [];
     const range = { from, to: Math.min(to, nextTime(end, -1)) };

@@ -19,7 +19,10 @@ import type { UndoFile, UndoFiles } from './undo-files.ts';
 import { readFrame, requireWhole, type LinksFrame } from './undo-frame.ts';
 import { contentKey, linkName, parseName, segmentKey } from './undo-names.ts';
 
-/** A link stays if at least this share of its file was deleted, since a copy would free little. */
+/**
+ * A link is not replaced if at least this share of its file was deleted, since an extract would be
+ * nearly as large.
+ */
 const KEPT_SHARE = 0.9;
 /** The wait after a lack of space or an I/O error. It doubles with each further one. */
 const FIRST_RETRY_MS = 2000;
@@ -47,9 +50,13 @@ interface LinkedRanges {
 }
 
 /**
- * Replaces links with extracts: segment files that have only the rows which the statement deleted.
- * A link costs nothing while its segment is live, so it is replaced once the segment has left the
- * store. Frames do not change, so a running undo keeps its position.
+ * Replaces links with *extracts*: segment files that have only the rows which the statement
+ * deleted.
+ *
+ * For example, a delete removes 10 MB of rows from a segment of 100 MB, and keeps them through a
+ * hard link to that file. The link costs nothing while the segment is live. Once a compaction has
+ * replaced the segment, the link alone holds the 100 MB, so the 10 MB are copied and the link is
+ * removed. Frames do not change, so a running undo keeps its position.
  *
  * Invariants:
  * - All frames that name the link are flushed, so the extract has the rows of them all.
@@ -62,7 +69,9 @@ export class Extractor {
   /** The live segments for which `#due` was planned, and the monotonic time when that plan ends. */
   #plannedFor: readonly SegmentEntry[] | undefined;
   #replanAt = Infinity;
-  /** The links that are left alone until a monotonic time, which is Infinity if they stay. */
+  /**
+   * Links that are not extracted before a monotonic time. It is Infinity for those that never are.
+   */
   readonly #deferred = new Map<string, { readonly until: number; readonly waitMs: number }>();
 
   constructor(host: ExtractorHost) {
@@ -78,7 +87,7 @@ export class Extractor {
     return this.#running?.steps.isParked === true;
   }
 
-  /** Whether a link stays, or its extraction has failed. */
+  /** Whether a link is to be kept, or its extraction has failed. */
   isDeferred(link: string): boolean {
     return this.#deferred.has(link);
   }
@@ -91,7 +100,7 @@ export class Extractor {
     return this.#due.length > 0;
   }
 
-  /** Works until it parks, or until the monotonic `deadline`. */
+  /** Works until it must wait for the disk, or until the monotonic `deadline`. */
   runSlice(deadline: number): void {
     while (!this.isParked && this.poll()) {
       if (this.#running === undefined) {
@@ -104,7 +113,9 @@ export class Extractor {
     }
   }
 
-  /** Ends the work for a statement whose links are about to change, and has them looked at again. */
+  /**
+   * Cancels the work for a statement whose links are about to change. The next `poll` plans anew.
+   */
   cancel(undoId: number): void {
     this.#plannedFor = undefined;
     for (const link of this.#deferred.keys())
@@ -138,7 +149,8 @@ export class Extractor {
   }
 
   *#extractAll({ undoId, links }: DueLinks): Generator<void, void> {
-    // A quiet vnode would hold the files for minutes. The flush's new manifest leads to a new plan.
+    // Extraction needs flushed frames, and an idle vnode might not flush for minutes, so ask for a
+    // flush. Its new manifest makes `poll` plan again.
     if (!this.#isFlushed(undoId)) return this.#host.store().makeFlushDue();
     const files = this.#host.files.filesOf(undoId).slice();
     const frames: LinkedRanges[] = [];
@@ -168,7 +180,8 @@ export class Extractor {
       let read = { end: 0, crc: 0 };
       while (read.end < handle.size()) {
         prefetch?.pass(read.end);
-        // The frame's length is not known yet, but few are longer.
+        // The frame's length is not known yet, so prefetch `MAX_LOAD_BYTES`, which covers most
+        // frames.
         if (prefetch?.reach(read.end + MAX_LOAD_BYTES) === false) yield;
         const { frame, ...next } = readFrame({ handle, path }, read.end, read.crc);
         if (frame.kind === 'links')
@@ -211,7 +224,8 @@ export class Extractor {
     if (waitedMs === undefined)
       this.#host.warn(`change ${undoId} keeps a whole file for now: ${error.message}`);
     const waitMs = waitedMs === undefined ? FIRST_RETRY_MS : Math.min(2 * waitedMs, MAX_RETRY_MS);
-    // Damage does not pass, but an undo may not need the damaged part.
+    // Corruption is permanent, so there is no retry. The link is kept, since an undo may not need
+    // the damaged part.
     for (const link of links)
       this.#leave(link, error instanceof CorruptionError ? Infinity : waitMs);
   }

@@ -61,7 +61,7 @@ export function readUndoRows(
   if (vnode.openError !== undefined) throw vnode.openError;
   if (undo.isSaving(undoId)) return { kind: 'later', next: request.position };
   const listed = undo.files.filesOf(undoId);
-  // The files that are left are served, since no other replica may have their rows.
+  // Serve the remaining files even if some are missing, since no other replica may have their rows.
   const files = listed.filter(({ isMissing }) => isMissing !== true);
   const isLost = files.length < listed.length || undo.files.isLost(undoId);
   if (files.length === 0 && request.position === undefined) return { kind: 'none', isLost };

@@ -77,8 +77,9 @@ export function* saveCorrected(
 }
 
 /**
- * Saves the rows of a deleted range. A few are copied, so that nothing else is kept with them. Of
- * many, only the unflushed ones are: a link to their files takes no time, whatever their size.
+ * Saves the rows of a deleted range. The first `sink.valuesToCopy` values are copied, so that a
+ * small delete keeps no whole file. Beyond that, only unflushed rows are copied, and segment files
+ * are hard-linked, which takes no time whatever their size.
  */
 export function* saveDeleted(changed: ChangedTables, sink: FrameSink): Generator<void, void> {
   const { tids, range } = changed;
@@ -125,7 +126,8 @@ function* linkRest(frames: RowFrames, first: number, firstRange: TimeRange): Gen
   const { tids, uids, earlier, version, schemaUid, columns } = changed;
   const sorted = tids.slice(first).sort();
   const { manifest, files } = earlier.segments(sorted[0]!, sorted.at(-1)!, changed.range);
-  // A snapshot needs the checksum of each file, which those of old releases get in the background.
+  // A file without a checksum is not linked, since a snapshot needs one for each file. Files of old
+  // releases get theirs in the background.
   const isLinked = files.every(({ entry, path }) => entry.info.crc !== 0 && sink.link(entry, path));
   const ranges: (TimeRange & { uid: number; tid: number })[] = [];
   for (let table = first; table < tids.length; table++) {

@@ -1,6 +1,15 @@
 /**
- * The files in a vnode's folder `undo` (docs/internals/formats/undo.md). Their names say all that
- * is needed to list, trim and transfer them, so opening the folder reads no file.
+ * The files in a vnode's folder `undo` (docs/internals/formats/undo.md). Their names contain all
+ * that is needed to list, trim and transfer them, so opening the folder reads no file.
+ *
+ * For example, for the statement with id 7:
+ *
+ *     7-120-135-<crc>.undo        *frames* with the earlier rows of WAL records 120 to 135, *sealed*
+ *     7-120-135-<crc>.was         its *receipt*: an empty file that reveals a loss of the other
+ *     7-140.open                  frames since the last flush, not sealed yet
+ *     7-<seq>-<crc>.seg           a hard *link* to a segment file that has deleted rows
+ *     7-<seq>-<crc>-<crc>.rows    the *extract* that replaces the link, with only those rows
+ *     7.lost                      a *mark* in place of all these, if the statement is given up
  */
 import { crc32 } from 'node:zlib';
 import {
@@ -93,7 +102,10 @@ export class UndoFiles {
     this.dir = `${vnodeFolder}/${UNDO_FOLDER}`;
   }
 
-  /** Lists the folder, and removes what belongs to later versions, because the WAL makes that again. */
+  /**
+   * Lists the folder. Files of records after `flushedVersion` are removed, because replaying the
+   * WAL writes them again.
+   */
   load(flushedVersion: number): void {
     this.#statements.clear();
     this.#removed.clear();
@@ -111,7 +123,7 @@ export class UndoFiles {
     }
     for (const { files } of this.#statements.values()) files.sort((a, b) => a.first - b.first);
     const wanted = new Set([...this.ids(), ...this.#lost].flatMap((id) => this.#namesOf(id)));
-    // The last process may have been killed before its sync.
+    // The previous process may have been killed before it synced the folder.
     this.#hasUnsyncedNames = names.length > 0;
     this.#unlink(names.filter((name) => !wanted.has(name)));
   }
@@ -230,7 +242,7 @@ export class UndoFiles {
     assert(this.hasUnsealed(undoId), 'a link must belong to an unsealed undo file');
     const { links } = this.#statementOf(undoId);
     const name = linkName(undoId, entry);
-    // An extract has only the rows of earlier records.
+    // If an extract has replaced the link, it lacks this record's rows, so those must be copied.
     if (links.has(name)) return links.get(name)!.name === name;
     if (!tryLink(this.#fs, path, `${this.dir}/${name}`)) return false;
     links.set(name, { name, crc: entry.info.crc });
@@ -300,7 +312,10 @@ export class UndoFiles {
     this.#unlinkRemoved();
   }
 
-  /** Replaces a statement's files with a mark, so that a part of it never passes for the whole. */
+  /**
+   * Replaces a statement's files with a mark, so that an incomplete set of rows is never taken for
+   * a complete one.
+   */
   markLost(undoId: number): void {
     if (this.isLost(undoId)) return;
     this.#forget(undoId);
@@ -310,7 +325,7 @@ export class UndoFiles {
     try {
       this.#writeMarks();
     } finally {
-      // Also without the mark, which may need their space.
+      // Remove the files even if the mark could not be written: it may need their space.
       this.#unlinkRemoved();
     }
   }
@@ -336,8 +351,8 @@ export class UndoFiles {
   }
 
   /**
-   * Pins the files of the records up to the flushed `version`. If the snapshot's `segments` are
-   * given, a link whose content it has already becomes an alias.
+   * Pins the files of the records up to the flushed `version`, for a snapshot. If the snapshot's
+   * `segments` are given, a link to a file that is sent anyway is replaced with an alias.
    */
   pin(version: number, segments?: readonly SegmentEntry[]): PinnedUndoFiles {
     const pinned = this.lostIds().map((id) => emptyFile(lostName(id)));
@@ -367,7 +382,7 @@ export class UndoFiles {
     return { files: pinned, release };
   }
 
-  /** There may be thousands, so none is held open. */
+  /** Opens the file for each read, because a snapshot can pin thousands. */
   #pinned(name: string, crc: number): PinnedFile {
     const path = `${this.dir}/${name}`;
     const read = (into: Uint8Array, position: number): number => {

@@ -22,7 +22,7 @@ const HEADER_BYTES = 8;
 const DEFLATED = 4;
 /** Roughly one entry in a frame's list of tables. */
 const TABLE_BYTES = 9;
-/** A frame of rows is deflated if its list of tables takes this share of it. */
+/** A frame of rows is deflated if its list of tables takes at least this share of it. */
 const DEFLATED_SHARE = 0.05;
 /** A smaller body fits into one block of a disk anyway. */
 const DEFLATED_BYTES_MIN = 4096;
@@ -60,7 +60,10 @@ export type LinksFrame = Extract<UndoFrame, { kind: 'links' }>;
 /** The fields that all frames of one record and schema share. */
 export type FrameOrigin = Pick<UndoFrame, 'version' | 'schemaUid' | 'columns'>;
 
-/** The types of the vectors in a frame of copied rows. A stored time in nanoseconds is no integer. */
+/**
+ * The types of the vectors in a frame of copied rows. The timestamp is a DOUBLE, because a stored
+ * time of nanosecond precision is not an integer.
+ */
 export function vectorTypes(columns: FrameOrigin['columns'], hasNewValues: boolean): SqlType[] {
   const values = columns.slice(1).map(({ type }) => type);
   return [SqlType.DOUBLE, ...values, ...(hasNewValues ? values : [])];
@@ -115,7 +118,10 @@ export function readFrame(
   return { frame: decodeStored(undoFrame, plain, 'undo frame'), end, crc };
 }
 
-/** Throws CorruptionError unless the frames that were read are all that the file was given. */
+/**
+ * Throws CorruptionError unless the checksum of the frames that were read equals that of the frames
+ * that were written.
+ */
 export function requireWhole(path: string, readCrc: number, writtenCrc: number): void {
   if (readCrc !== writtenCrc) throw new CorruptionError(path, 0, 'the file has a wrong checksum');
 }

@@ -6,11 +6,17 @@ import { contentKey, segmentKey } from './undo-names.ts';
 export interface UndoUsage {
   /** What only the undo log holds. A linked file counts once, and not while it is a live segment. */
   readonly bytes: number;
-  /** Not in `bytes`: the files that will go by themselves, after an extraction or a snapshot. */
+  /**
+   * The files that are freed when a pending extraction or a running snapshot ends. They are not in
+   * `bytes`.
+   */
   readonly replacedBytes: number;
   /** What the undo log adds to a snapshot, once all of it is flushed. */
   readonly snapshotBytes: number;
-  /** Divides `bytes`. A shared file belongs to its newest change, whose end frees it. */
+  /**
+   * `bytes` by change. A file that several changes link counts for the newest, since it is freed
+   * only when that one is purged.
+   */
   readonly byChange: ReadonlyMap<number, number>;
 }
 
@@ -37,7 +43,8 @@ export function usageOf(
   let bytes = 0;
   let replacedBytes = 0;
   let snapshotBytes = 0;
-  // A file is only passing if all its links are, so the others claim it first.
+  // A file counts as `replacedBytes` only if all its links are about to go. So the links that stay
+  // are sorted first, and are charged for it.
   const ordered = files.toSorted(
     (a, b) => Number(isPassing(a)) - Number(isPassing(b)) || b.undoId - a.undoId,
   );
