@@ -76,32 +76,37 @@ class Gathered {
   }
 
   block(): Block {
-    const order = new Uint32Array(this.#rows);
-    let count = 0;
     const tables = Array.from(this.#runs, ([key, runs]) => {
-      const first = count;
-      for (let i = 0; i < runs.length; i += 2)
-        for (let row = runs[i]!; row < runs[i + 1]!; row++) order[count++] = row;
-      const rows = count - first;
+      let rows = 0;
+      for (let i = 0; i < runs.length; i += 2) rows += runs[i + 1]! - runs[i]!;
       if (this.#schema.uid === undefined) return { name: key, rows };
       return { name: this.#names.get(Number(key))!, uid: Number(key), rows };
     });
-    const columns = this.#columns;
     const isSupertable = !this.#runs.has(String(keyOf(this.#schema)));
-    const layout = { ...this.#schema, isSupertable, columns, tags: [] };
-    const vectors = columns.map(({ type }, at) => {
+    const layout = { ...this.#schema, isSupertable, columns: this.#columns, tags: [] };
+    return { layout, tables, ...(this.#mode && { mode: this.#mode }), batch: this.#byTable() };
+  }
+
+  /** All rows, table after table. */
+  #byTable(): Batch {
+    const [first] = this.#batches;
+    // A trickle of rows has one batch for each schema, in which each table's rows are together already.
+    const isOrdered = [...this.#runs.values()].every((runs) => runs.length === 2);
+    if (this.#batches.length === 1 && isOrdered) return { ...first!, memory: this.#frames[0]! };
+
+    const order = new Uint32Array(this.#rows);
+    let count = 0;
+    for (const runs of this.#runs.values())
+      for (let i = 0; i < runs.length; i += 2)
+        for (let row = runs[i]!; row < runs[i + 1]!; row++) order[count++] = row;
+    const columns = this.#columns.map(({ type }, at) => {
       const whole = concatColumn(this.#batches, at, type);
       const ordered = takeRows(whole, order);
       freeBuffers([whole.kind === 'str' ? whole.bytes : whole.data]);
       return ordered;
     });
     freeBuffers(this.#frames);
-    return {
-      layout,
-      tables,
-      ...(this.#mode && { mode: this.#mode }),
-      batch: { rows: count, columns: vectors },
-    };
+    return { rows: count, columns };
   }
 }
 

@@ -1,7 +1,7 @@
 /** The HTTP connection from a pipe to its target. No message quotes the target's URL or token. */
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import { gzip } from 'node:zlib';
+import { gzip, gzipSync } from 'node:zlib';
 import { decode, encode } from '@tdnode/codec';
 import {
   ErrorCode,
@@ -39,6 +39,8 @@ const KEEP_ALIVE_MS = 10_000;
 const RESPONSE_BYTES_MAX = 8 * 1024 * 1024;
 /** Higher levels save a few percent, in several times the CPU time. */
 const GZIP_LEVEL = 1;
+/** A smaller request is compressed in under a millisecond, which is less than another thread would cost. */
+const SYNC_GZIP_BYTES = 64 * 1024;
 const GZIP = gzipUpTo(
   RESPONSE_BYTES_MAX,
   () => new Error(`the response exceeds ${RESPONSE_BYTES_MAX} bytes`),
@@ -124,7 +126,7 @@ export class Link {
     const { sender, account, onSent } = this.#options;
     account.throwIfAborted();
     const plain = encode(requestShape(call.request), { sender: sender(), request }, level);
-    const [body] = await Promise.all([promisify(gzip)(plain, { level: GZIP_LEVEL }), this.#last]);
+    const [body] = await Promise.all([compressed(plain), this.#last]);
     await this.#rate.take(body.length, this.#stop.signal);
     const failures: unknown[] = [];
     for (const url of this.#urls)
@@ -199,6 +201,12 @@ export class Link {
       detail: `target ${this.#options.target.name} cannot be reached: ${cause}`,
     });
   }
+}
+
+async function compressed(plain: Uint8Array): Promise<Buffer> {
+  const options = { level: GZIP_LEVEL };
+  if (plain.length <= SYNC_GZIP_BYTES) return gzipSync(plain, options);
+  return promisify(gzip)(plain, options);
 }
 
 async function agentFor({ name, ca: file }: PipeTarget): Promise<Agent> {

@@ -11,6 +11,7 @@ import {
 } from '@tdnode/common';
 import { cursorBytes } from '@tdnode/tsdb';
 import type { AsyncSlice } from '@tdnode/query';
+import { owned, packSmall } from './batch-buffers.ts';
 import {
   MAX_REQUESTERS,
   MIN_TRANSFER_BYTES,
@@ -363,7 +364,7 @@ export class FragmentRunner {
     const message: Draft<FromEngine, 'rows'> = {
       kind: 'rows',
       stream: stream.head.id,
-      batches,
+      batches: stream.head.hasTinyBatches === true ? packSmall(batches) : batches,
       isLast,
     };
     if (error !== undefined) message.error = error;
@@ -379,9 +380,4 @@ export class FragmentRunner {
     if (gate === undefined) send();
     else gate(send, (error) => this.#fail(id, toWire(error)));
   }
-}
-
-/** Returns the batch in a buffer of its own, which can be transferred. */
-function owned(batch: Uint8Array): Uint8Array {
-  return batch.byteLength === batch.buffer.byteLength ? batch : batch.slice();
 }
