@@ -22,6 +22,8 @@ const SETTINGS = {
   tableIncStepPerVnode: 4,
   maxVgroupsPerDb: 2,
   ...NO_FAILOVER,
+  // A dnode counts as offline after three missed reports, and a mix can starve it for three seconds.
+  statusInterval: 5,
 };
 
 /** The results of the requests, each run alone. */
