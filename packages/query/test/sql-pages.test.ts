@@ -1,7 +1,8 @@
 /** The examples of the pages under docs, in order, on an empty server. */
 import { ManualRest } from '@tdnode/testcluster';
+import { until, type SqlResponse } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { guideRow, readExamples } from './sql-examples.ts';
+import { readExamples, tableOf, type Example } from './sql-examples.ts';
 
 /** The pages of a group share their sample data. */
 const GUIDE_GROUPS = [
@@ -11,7 +12,11 @@ const GUIDE_GROUPS = [
   ['query/select.md', 'query/windows.md', 'query/joins.md'],
   ['query/views.md'],
   ['query/pivot.md'],
+  ['query/cookbook.md'],
   ['automate/topics.md'],
+  ['automate/retention.md'],
+  ['automate/rollups.md'],
+  ['automate/continuous-queries.md'],
 ];
 
 const REFERENCE_PAGES = [
@@ -23,32 +28,52 @@ const REFERENCE_PAGES = [
 
 /** A guide is written for dialect 3, and must also hold for a reader whose server has the default. */
 const runs = [
-  ...GUIDE_GROUPS.flatMap((pages) =>
-    [2, 3].map((sqlDialect) => ({ pages, sqlDialect, format: guideRow })),
-  ),
-  ...REFERENCE_PAGES.map((page) => ({
-    pages: [page],
-    sqlDialect: 2,
-    format: (row: unknown) => JSON.stringify(row),
-  })),
+  ...GUIDE_GROUPS.flatMap((pages) => [2, 3].map((sqlDialect) => ({ pages, sqlDialect }))),
+  ...REFERENCE_PAGES.map((page) => ({ pages: [page], sqlDialect: 2 })),
 ];
 
-describe.each(runs)('$pages in dialect $sqlDialect', ({ pages, sqlDialect, format }) => {
+function expectShown(response: SqlResponse, { shown }: Example): void {
+  const status = shown.kind === 'error' ? 'error' : 'succ';
+  expect(response.status, JSON.stringify(response)).toBe(status);
+  switch (shown.kind) {
+    case 'table':
+      expect(tableOf(response)).toEqual(shown.table);
+      break;
+    case 'json': {
+      const rows = response.data!.map((row) => JSON.stringify(row));
+      expect(rows.toSorted()).toEqual(shown.rows.toSorted());
+      break;
+    }
+    case 'affected':
+      expect(response.data).toEqual([[shown.count]]);
+      break;
+    case 'error':
+      expect(response.code).toBe(shown.code);
+      break;
+    case 'nothing':
+      break;
+  }
+}
+
+describe.each(runs)('$pages in dialect $sqlDialect', ({ pages, sqlDialect }) => {
   let server: ManualRest;
   beforeAll(async () => {
     server = await ManualRest.open({ sqlDialect });
   });
   afterAll(() => server.close());
 
-  test.each(pages.flatMap(readExamples))('$sql', async ({ sql, url, answer }) => {
-    const got = await server.sql(sql, url);
-    const error = /^error (\d+)$/.exec(answer[0] ?? '');
-    if (error !== null) {
-      expect(got).toMatchObject({ status: 'error', code: Number(error[1]) });
-      return;
-    }
-    expect(got).toMatchObject({ status: 'succ' });
-    const rows = got.data?.map(format).sort();
-    if (answer.length > 0) expect(rows).toEqual([...answer].sort());
+  test.each(pages.flatMap(readExamples))('$sql', async (example) => {
+    const check = async (): Promise<void> => {
+      if (example.isDelayed) await server.advance(1000);
+      expectShown(await server.sql(example.sql, example.url), example);
+    };
+    await (example.isDelayed ? until(check) : check());
   });
+});
+
+/** A table that is no longer directly below its block would otherwise go unchecked. */
+test.each(GUIDE_GROUPS.flat())('%s shows the result of each query as a table', (page) => {
+  const queries = readExamples(page).filter(({ sql }) => /^(?:select|with) /u.test(sql));
+  const others = queries.filter(({ shown }) => shown.kind !== 'table' && shown.kind !== 'error');
+  expect(others).toEqual([]);
 });
