@@ -111,6 +111,14 @@ test.each(isFull ? ['days 1', 'days 100'] : ['days 1'])(
   },
 );
 
+test('a limit below the size warns also if no row is flushed yet', async () => {
+  const site = await open('');
+  await site.write(4);
+  await site.cluster.advance(2000);
+  const { warning } = await site.cluster.first.sql('alter database d max_size 8KB');
+  expect(warning).toContain('so max_size 8KB removes its oldest rows in 300 s');
+});
+
 test('a limit below the size warns, and can be taken back for five minutes', async () => {
   const site = await open('');
   const { cluster, run } = site;

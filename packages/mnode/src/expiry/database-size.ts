@@ -48,13 +48,32 @@ export function graceRecords(context: Context, db: DbState, { maxSize }: DbOptio
   return [{ kind: 'setSizeCut', db: db.name, cut: { ...(db.sizeCut ?? NO_CUT), graceUntilMs } }];
 }
 
-/** The warning for a new limit that removes rows. Call it after the statement, with the options from before it. */
-export function sizeWarning(context: Context, name: string, before: DbOptions): string | undefined {
+/** A database as it was before `alter database`. */
+export interface EarlierSize {
+  readonly maxSize: number | undefined;
+  readonly bytes: number;
+}
+
+/** Call it before the statement, and give the result to `sizeWarning`. */
+export function earlierSize(context: Context, name: string): EarlierSize | undefined {
+  const db = stateOf(context).dbs.get(name);
+  return db && { maxSize: db.options.maxSize, bytes: sizeOf(context, db).bytes };
+}
+
+/**
+ * The warning for a new limit that removes rows. It goes by the earlier size, because under a small
+ * limit the vnodes count little of their unflushed rows until they have flushed them.
+ */
+export function sizeWarning(
+  context: Context,
+  name: string,
+  before: EarlierSize,
+): string | undefined {
   // The database may have been dropped while the statement was being committed.
   const db = stateOf(context).dbs.get(name);
   const maxSize = db?.options.maxSize;
   if (db === undefined || maxSize === undefined || maxSize === before.maxSize) return undefined;
-  const { bytes } = sizeOf(context, db);
+  const { bytes } = before;
   if (bytes <= maxSize) return undefined;
   const effect = `database ${name} takes ${roundedSize(bytes)}, so max_size ${exactSize(maxSize)} removes its oldest rows`;
   const graceSeconds = Math.ceil(graceLeftMs(context, db) / 1000);
