@@ -113,7 +113,7 @@ function Bar({
   const verbs = new Set(statementsOf(text).map(({ from, to }) => verbOf(text.slice(from, to))));
   const hasSelect = verbs.has('select');
   return (
-    <div class="bar">
+    <div class="run-bar">
       {isBusy ? (
         <button type="button" class="primary" onClick={runner.cancel}>
           {outcome.kind === 'live' ? live.stop : query.stop}
