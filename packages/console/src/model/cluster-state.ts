@@ -51,6 +51,7 @@ export interface Vnode {
   readonly db: string;
   readonly role: 'master' | 'slave' | 'syncing' | 'unsynced' | 'offline';
   readonly tables: number;
+  /** In files and memtables, including the overwritten, deleted and expired rows that are still there. */
   readonly rows: number;
   readonly bytes: number;
   readonly version: number;

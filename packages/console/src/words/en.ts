@@ -214,8 +214,11 @@ export const en = {
     howMuch: 'Row count',
     inMemory: 'in memory',
     keptFor: (days: string) => `Kept for ${days} days`,
-    holds: (rows: string, size: string, days: string) =>
-      `${rows} rows, ${size}, kept for ${days} days`,
+    afterRows: (size: string, days: string) => `, ${size}, kept for ${days} days`,
+    atMostRows: (count: string) => `At most ${counted(count, 'row')}`,
+    atMostHelp:
+      'This database is too large to count here. The number includes rollups, and the overwritten, deleted and expired rows that are still stored.',
+    notCounted: (why: string) => `Rows not counted (${why})`,
     change: 'Change …',
     optionsOf: (db: string) => `Database ${db}`,
     optionsHelp: 'Reads and writes continue. Rows older than the retention period are deleted.',
@@ -349,7 +352,7 @@ export const en = {
   diskUsage: {
     title: 'Disk use',
     help: (most: number) =>
-      `Up to ${most}, largest first, without the WAL. Shares of blocks with several supertables are estimated.`,
+      `Up to ${most}, largest first, without the WAL. Shares of blocks with several supertables are estimated. Overwritten and deleted rows count while they are still stored.`,
     owner: 'Supertable or rollup',
     rows: 'Rows in files',
     unflushedRows: 'Rows in memory',
@@ -371,7 +374,7 @@ export const en = {
     dnodes: 'Dnodes',
     vgroups: 'Vgroups',
     size: 'Size',
-    unflushed: (rows: string) => `${counted(rows, 'row')} in memory`,
+    unflushed: (rows: string) => `at most ${counted(rows, 'row')} in memory`,
     onDnodes: 'On dnodes',
     rate: 'Rows/s written',
     skew: 'Skew',

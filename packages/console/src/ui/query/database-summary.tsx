@@ -1,5 +1,6 @@
 import { isUserDatabase } from '../../model/cluster-state.ts';
-import { bytesText, shortCount } from '../../model/format.ts';
+import { databaseSize } from '../../model/database-size.ts';
+import { bytesText } from '../../model/format.ts';
 import { quoteName } from '../../model/quote.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
@@ -7,6 +8,7 @@ import type { Words } from '../../words/en.ts';
 import { useOpenAction, type Action } from '../action.tsx';
 import type { Live } from '../use-cluster.ts';
 import { useMayManageDatabases } from '../use-may-write.ts';
+import { RowCount } from './row-count.tsx';
 
 /** The options of `alter database`, mapped to their columns in `show databases`. */
 const OPTIONS = {
@@ -40,18 +42,6 @@ function optionsForm({ query }: Words, live: Live, db: string): Action {
   };
 }
 
-/**
- * Total rows or bytes of a database. Each vgroup counts its largest replica, since the others may
- * be catching up.
- */
-function totalOf(live: Live, db: string, metric: 'rows' | 'bytes'): number {
-  const maxByVgroup = new Map<number, number>();
-  for (const vnode of Object.values(live.state?.vnodes ?? {}))
-    if (vnode.db === db)
-      maxByVgroup.set(vnode.vgId, Math.max(maxByVgroup.get(vnode.vgId) ?? 0, vnode[metric]));
-  return Array.from(maxByVgroup.values()).reduce((sum, count) => sum + count, 0);
-}
-
 interface Props {
   readonly live: Live;
   readonly session: Session;
@@ -66,21 +56,18 @@ export function DatabaseSummary({ live, session, db, onRun }: Props) {
   const words = useWords();
   const { query } = words;
   const act = useOpenAction();
-  const bytes = totalOf(live, db, 'bytes');
-  // A user who has only some of its tables is told of no vnode, and so of no size.
-  const hasSize = Object.values(live.state?.vnodes ?? {}).some((vnode) => vnode.db === db);
+  const size = databaseSize(Object.values(live.state?.vnodes ?? {}), db);
   const keep = valueOf(live, db, 'keep');
   return (
     <li class="tree-tools">
-      <p class="hint">
-        {hasSize
-          ? query.holds(
-              shortCount(totalOf(live, db, 'rows')),
-              bytes === 0 ? query.inMemory : bytesText(bytes),
-              keep,
-            )
-          : query.keptFor(keep)}
-      </p>
+      {size === undefined ? (
+        <p class="hint">{query.keptFor(keep)}</p>
+      ) : (
+        <p class="hint">
+          <RowCount session={session} db={db} size={size} />
+          {query.afterRows(size.bytes === 0 ? query.inMemory : bytesText(size.bytes), keep)}
+        </p>
+      )}
       {live.state?.here['dnode']?.privilege === 'super' && (
         <button type="button" onClick={() => act(optionsForm(words, live, db))}>
           {query.change}

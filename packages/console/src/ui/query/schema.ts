@@ -67,6 +67,27 @@ export async function tablesOf(
   return tables.sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, limit);
 }
 
+/** Each supertable and normal table is a branch of the union that counts a database. */
+const MAX_COUNTED_SOURCES = 100;
+
+/** The rows of a database's tables. Undefined if it has too many supertables and normal tables. */
+export async function countRows(
+  session: Session,
+  db: string,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const request: ListRequest = { session, limit: MAX_COUNTED_SOURCES + 1, signal };
+  const supertables = await tablesOf(request, db, 'supertable');
+  const normalTables = await tablesOf(request, db, 'table');
+  const sources = [...supertables, ...normalTables];
+  if (sources.length > MAX_COUNTED_SOURCES) return undefined;
+  if (sources.length === 0) return 0;
+  // A rollup would also count rows that have expired.
+  const selects = sources.map(({ sql }) => `select /*+ skip_tsma() */ count(*) as total from ${sql}`);
+  const counts = await queryAllRows(session, selects.join(' union all '), signal);
+  return counts.reduce((sum, row) => sum + Number(row['total']), 0);
+}
+
 /** Columns, then tags. `table` is a name in SQL. */
 export async function columnsOf(
   session: Session,
