@@ -10,6 +10,7 @@ import { ClusterPage } from './cluster/cluster-page.tsx';
 import { HealthPage } from './health/health-page.tsx';
 import { ImportPage } from './import/import-page.tsx';
 import { Mark, pageIcons } from './icons.tsx';
+import { HelpLink, ManualLink } from './manual-links.tsx';
 import { UsersPage } from './people/users-page.tsx';
 import { Preferences, type LanguageChoice } from './preferences.tsx';
 import { QueryPage } from './query/query-page.tsx';
@@ -111,6 +112,7 @@ export function Frame({ session, onSession, onLeave, ...choice }: Props) {
           </a>
           <Navigation page={page} />
           <ZoneChoice session={session} onSession={onSession} />
+          <HelpLink topic={supertable === undefined ? page : 'supertable'} />
           <Preferences {...choice} />
           <button
             type="button"
@@ -132,7 +134,7 @@ export function Frame({ session, onSession, onLeave, ...choice }: Props) {
         {page !== 'query' && (
           <footer class="release">
             <span>{live.state?.here['dnode']?.release}</span>
-            <span>{words.manual}</span>
+            <ManualLink />
           </footer>
         )}
         {action !== undefined && (

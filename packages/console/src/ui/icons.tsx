@@ -101,3 +101,13 @@ export function LanguageIcon() {
     </Icon>
   );
 }
+
+/** A question mark in a circle. */
+export function HelpIcon() {
+  return (
+    <Icon>
+      <circle cx="10" cy="10" r="7" />
+      <path d="M8 8.200a2 2 0 1 1 3 1.700c-.600.400-1 .700-1 1.400M10 13.700v.100" />
+    </Icon>
+  );
+}

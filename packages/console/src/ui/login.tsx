@@ -4,6 +4,7 @@ import { isAuthError, errorMessageOf } from '../net/server-error.ts';
 import { logIn, type Session } from '../net/session.ts';
 import { useWords } from '../words/choose.ts';
 import { Mark } from './icons.tsx';
+import { ManualLink } from './manual-links.tsx';
 import { Preferences, type LanguageChoice } from './preferences.tsx';
 
 interface Props extends LanguageChoice {
@@ -57,6 +58,7 @@ export function Login({ isExpired, onEnter, ...choice }: Props) {
         </button>
         <p class="hint">{words.login.first}</p>
       </form>
+      <ManualLink />
       <Preferences {...choice} />
     </main>
   );

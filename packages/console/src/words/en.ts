@@ -49,7 +49,7 @@ export const en = {
     others: 'Other zones',
   },
   skip: 'Skip to content',
-  manual: 'The manual is in the folder docs of the installation.',
+  manual: { index: 'Manual', page: 'Help for this page' },
   ...faultsEn,
   ...startEn,
   ...supertableEn,

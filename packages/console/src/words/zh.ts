@@ -41,7 +41,7 @@ export const zh: Words = {
     others: '其他时区',
   },
   skip: '跳到内容',
-  manual: '手册位于安装目录的 docs 文件夹中。',
+  manual: { index: '手册（英文）', page: '本页帮助（英文）' },
   ...faultsZh,
   ...startZh,
   ...supertableZh,
