@@ -25,3 +25,18 @@ export function nameOf(token: string): string {
   if (token.startsWith('`')) return token.slice(1, -1).replaceAll('``', '`');
   return (/^['"]/u.test(token) ? token.slice(1, -1) : token).toLowerCase();
 }
+
+const READS: ReadonlySet<string> = new Set([
+  'select',
+  'with',
+  '(',
+  'show',
+  'describe',
+  'desc',
+  'explain',
+]);
+
+/** Whether a statement only reads, so that the console may run it again by itself. */
+export function isRead(sql: string): boolean {
+  return READS.has(verbOf(sql));
+}

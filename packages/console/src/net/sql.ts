@@ -41,6 +41,9 @@ export type StatementResult =
       readonly received?: number;
     };
 
+/** The result of a statement that returns rows. */
+export type RowsResult = Extract<StatementResult, { readonly kind: 'rows' }>;
+
 /** How a statement runs. */
 export interface RunOptions {
   /** undefined: the user's dialect, or else the server's. That is for what a user typed; the console's own SQL is in dialect 2. */
@@ -55,21 +58,17 @@ export interface RunOptions {
 /** Memory limit for one result. */
 const MAX_RESULT_BYTES = 100_000_000;
 
-/** Sends a statement to run in the session's zone; resolves with the text of a successful response. */
-export async function postSql(
+interface PostOptions extends Pick<RunOptions, 'db' | 'dialect' | 'signal'> {
+  readonly accept: string;
+  readonly onHeaders?: (headers: Headers) => void;
+}
+
+/** Sends a statement to run in the session's zone; resolves with the body of a successful response. */
+export async function postForBytes(
   session: Session,
   sql: string,
-  {
-    db = session.db,
-    dialect,
-    signal,
-    accept,
-    onHeaders,
-  }: Pick<RunOptions, 'db' | 'dialect' | 'signal'> & {
-    readonly accept: string;
-    readonly onHeaders?: (headers: Headers) => void;
-  },
-): Promise<AsyncIterable<string>> {
+  { db = session.db, dialect, signal, accept, onHeaders }: PostOptions,
+): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
   const path = db === undefined ? '/rest/sqlutc' : `/rest/sqlutc/${encodeURIComponent(db)}`;
   const query = new URLSearchParams({ tz: session.zone.name, response_format: '2' });
   if (dialect !== undefined) query.set('dialect', String(dialect));
@@ -85,7 +84,17 @@ export async function postSql(
   });
   if (!response.ok || response.body === null) throw await serverErrorOf(response);
   onHeaders?.(response.headers);
-  return response.body.pipeThrough(new TextDecoderStream());
+  return response.body;
+}
+
+/** Like `postForBytes`, for a response that is text. */
+export async function postSql(
+  session: Session,
+  sql: string,
+  options: PostOptions,
+): Promise<AsyncIterable<string>> {
+  const body = await postForBytes(session, sql, options);
+  return body.pipeThrough(new TextDecoderStream());
 }
 
 /** Runs one statement. Throws ServerError, or an AbortError if `signal` is aborted. */

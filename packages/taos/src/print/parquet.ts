@@ -1,8 +1,8 @@
 import { isUtf8 } from 'node:buffer';
 import { gzipSync } from 'node:zlib';
 import { SqlType, TaosError, type Batch } from '@tdnode/common';
-import type { ResultColumn, SqlCallResult } from '@tdnode/contracts';
-import { ParquetWriter, cellsOf } from '@tdnode/parquet';
+import type { SqlCallResult } from '@tdnode/contracts';
+import { ParquetWriter, cellsOf, distinctNames } from '@tdnode/parquet';
 
 /**
  * Writes a result as `>> file.parquet` does, and passes its batches on. If the result fails, the file
@@ -42,15 +42,4 @@ export async function* writtenAsParquet(
     throw error;
   }
   writer.finish(textColumns);
-}
-
-/** A result may repeat a name, but a Parquet file may not: `ts, ts` becomes `ts, ts_2`. */
-function distinctNames(columns: readonly ResultColumn[]): string[] {
-  const names = new Set<string>();
-  for (const column of columns) {
-    let { name } = column;
-    for (let i = 2; names.has(name); i++) name = `${column.name}_${i}`;
-    names.add(name);
-  }
-  return [...names];
 }

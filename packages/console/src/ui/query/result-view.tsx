@@ -4,7 +4,7 @@ import { chartKindOf } from '../../model/chart-shape.ts';
 import { csvOf } from '../../model/csv.ts';
 import { countText } from '../../model/format.ts';
 import type { Table } from '../../model/table.ts';
-import type { StatementResult } from '../../net/sql.ts';
+import type { RowsResult } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
 import { EmptyRange } from './empty-range.tsx';
 import { ExportButton } from './export-button.tsx';
@@ -12,8 +12,6 @@ import { Grid } from './grid.tsx';
 import { isPlan, PlanView } from './plan-view.tsx';
 import { QueryChart } from './query-chart.tsx';
 import type { RangeControl } from './use-time-range.ts';
-
-type Rows = Extract<StatementResult, { readonly kind: 'rows' }>;
 
 const MAX_COPIED_ROWS = 100_000;
 
@@ -34,7 +32,7 @@ function copy({ columns, rows }: Table): void {
 }
 
 interface Props {
-  readonly result: Rows;
+  readonly result: RowsResult;
   /** The session's zone, which may have changed since the statement ran. */
   readonly zone: TimeZone;
   /** Set if the statement uses the time range. The chart is then shown first, and zooming reruns it. */
@@ -87,7 +85,8 @@ export function ResultView({ result, zone, range }: Props) {
         <button type="button" class="quiet" onClick={() => (copy(table), setIsCopied(true))}>
           {isCopied ? words.copied : words.copy}
         </button>
-        <ExportButton result={{ ...result, table }} />
+        <ExportButton result={{ ...result, table }} format="csv" />
+        <ExportButton result={result} format="parquet" />
       </div>
       {isChart ? (
         <QueryChart

@@ -1,21 +1,10 @@
 import type { SqlDialect } from '@tdnode/common';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { verbOf } from '../../model/first-tokens.ts';
+import { isRead } from '../../model/first-tokens.ts';
 import { endsOf, usesEnds, usesRange, withRange } from '../../model/time-range.ts';
 import type { Session } from '../../net/session.ts';
 import { useRunner, type Outcome } from './use-runner.ts';
 import type { RangeControl } from './use-time-range.ts';
-
-/** Only read-only statements are rerun automatically. */
-const READS: ReadonlySet<string> = new Set([
-  'select',
-  'with',
-  '(',
-  'show',
-  'describe',
-  'desc',
-  'explain',
-]);
 
 /** The state and controls that `useRefreshingRunner` returns. */
 export interface RefreshingRunner {
@@ -44,7 +33,7 @@ export function useRefreshingRunner(
   const { outcome, run, cancel } = useRunner(dialect);
   const [last, setLast] = useState({ sql: '', db: session.db });
   const [refreshMs, setRefreshMs] = useState(0);
-  const mayRepeat = READS.has(verbOf(last.sql));
+  const mayRepeat = isRead(last.sql);
   const followsRange = mayRepeat && usesRange(last.sql);
   const ranWith = useRef({ range, zone: session.zone });
   const runNow = (own: Session, sql: string, replaces: boolean): Promise<Outcome | undefined> => {
