@@ -19,7 +19,10 @@ const MAX_COUNTED_ROWS = 10_000_000;
 const MAX_COUNTED_TABLES = 10_000;
 
 /** Each vgroup counts its largest replica, since the others may be catching up. */
-function totalOf(vnodes: readonly Vnode[], metric: 'rows' | 'tables' | 'bytes' | 'version'): number {
+function totalOf(
+  vnodes: readonly Vnode[],
+  metric: 'rows' | 'tables' | 'bytes' | 'version',
+): number {
   const maxByVgroup = new Map<number, number>();
   for (const vnode of vnodes) {
     const before = maxByVgroup.get(vnode.vgId) ?? 0;

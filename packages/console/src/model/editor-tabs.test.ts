@@ -1,14 +1,19 @@
 import { expect, test } from 'vitest';
 import {
   MAX_TABS,
+  storedTabs,
   tabsOf,
   titleOf,
   withGenerated,
+  withLinked,
+  withoutSettings,
   withoutTab,
   withNewTab,
+  withSettings,
   withText,
   type EditorTabs,
 } from './editor-tabs.ts';
+import type { LinkedQuery } from './query-link.ts';
 
 const texts = ({ list, activeId }: EditorTabs): string[] =>
   list.map(({ id, text }) => (id === activeId ? `[${text}]` : text));
@@ -44,4 +49,29 @@ test('a tab is titled by its comment, or else by its statement', () => {
   expect(titleOf('-- Fullest tank\nselect max(level) from tanks')).toBe('Fullest tank');
   expect(titleOf('select  *\nfrom t; select 2')).toBe('select * from t');
   expect(titleOf('')).toBe('');
+});
+
+const LINK: LinkedQuery = {
+  text: 'theirs',
+  settings: { db: 'plant', dialect: 3, zone: 'UTC', range: undefined },
+};
+
+test('a link gets a tab of its own, which does not run and which no click replaces', () => {
+  const opened = withLinked(withGenerated(tabsOf(['mine']), 'clicked'), LINK);
+  expect(texts(opened)).toEqual(['mine', 'clicked', '[theirs]']);
+  expect(opened.list.at(-1)).toMatchObject({ isGenerated: false, settings: LINK.settings });
+  expect(texts(withGenerated(opened, 'next'))).toEqual(['mine', 'clicked', 'theirs', '[next]']);
+});
+
+test("a link's settings survive edits and storage, until they are given up", () => {
+  const opened = withLinked(tabsOf(['mine']), LINK);
+  const edited = withText(opened, opened.activeId, 'edited');
+  const changed = withSettings(edited, opened.activeId, { db: 'other' });
+  const restored = tabsOf(JSON.parse(JSON.stringify(storedTabs(changed))));
+  expect(texts(restored)).toEqual(['mine', '[edited]']);
+  const settings = restored.list.map((tab) => tab.settings);
+  expect(settings).toEqual([undefined, { ...LINK.settings, db: 'other' }]);
+  const detached = withoutSettings(restored, restored.activeId);
+  expect(storedTabs(detached)).toEqual(['mine', 'edited']);
+  expect(detached.activeId).not.toBe(restored.activeId);
 });

@@ -1,4 +1,5 @@
 /** The state of the query editor's tabs. Pure. */
+import type { LinkedQuery, QuerySettings } from './query-link.ts';
 import { statementsOf } from './statements.ts';
 
 /** One editor tab. */
@@ -10,6 +11,8 @@ export interface EditorTab {
    * click may replace it.
    */
   readonly isGenerated: boolean;
+  /** Only a tab that a link opened has its own. The others share the page's. */
+  readonly settings?: QuerySettings;
 }
 
 /** All tabs; never empty. */
@@ -24,9 +27,24 @@ export const MAX_TABS = 12;
 
 const TITLE_LENGTH = 24;
 
-/** Returns tabs for these texts, with the first one active. */
-export function tabsOf(texts: readonly string[]): EditorTabs {
-  return { list: texts.map((text, id) => ({ id, text, isGenerated: false })), activeId: 0 };
+/** A tab in storage: its text, or more if a link opened it. */
+export type StoredTab = string | (LinkedQuery & { readonly isActive: boolean });
+
+/** The form in which tabs survive a reload. */
+export function storedTabs({ list, activeId }: EditorTabs): StoredTab[] {
+  return list.map(({ id, text, settings }) =>
+    settings === undefined ? text : { text, settings, isActive: id === activeId },
+  );
+}
+
+/** The first tab is active, unless that of a link was: its reader may have had to log in again. */
+export function tabsOf(stored: readonly StoredTab[]): EditorTabs {
+  const list = stored.map((tab, id): EditorTab => {
+    if (typeof tab === 'string') return { id, text: tab, isGenerated: false };
+    return { id, text: tab.text, settings: tab.settings, isGenerated: false };
+  });
+  const linkedId = stored.findIndex((tab) => typeof tab !== 'string' && tab.isActive);
+  return { list, activeId: Math.max(0, linkedId) };
 }
 
 /**
@@ -75,8 +93,35 @@ export function withAllGenerated(
 
 /** Records an edit by the user. */
 export function withText({ list, activeId }: EditorTabs, id: number, text: string): EditorTabs {
-  const typed = { id, text, isGenerated: false };
-  return { list: list.map((tab) => (tab.id === id ? typed : tab)), activeId };
+  const edited = list.map((tab) => (tab.id === id ? { ...tab, text, isGenerated: false } : tab));
+  return { list: edited, activeId };
+}
+
+/** Adds an active tab for a link, which does not run by itself. The caller checks `MAX_TABS`. */
+export function withLinked({ list }: EditorTabs, { text, settings }: LinkedQuery): EditorTabs {
+  const id = nextId(list);
+  return { list: [...list, { id, text, settings, isGenerated: false }], activeId: id };
+}
+
+/** Changes the own settings of a tab that a link opened. */
+export function withSettings(
+  { list, activeId }: EditorTabs,
+  id: number,
+  changed: Partial<QuerySettings>,
+): EditorTabs {
+  const change = (tab: EditorTab): EditorTab => {
+    if (tab.id !== id || tab.settings === undefined) return tab;
+    return { ...tab, settings: { ...tab.settings, ...changed } };
+  };
+  return { list: list.map(change), activeId };
+}
+
+/** Replaces a link's tab with an ordinary, active one. Its id is new, so the old result is not kept or rerun. */
+export function withoutSettings({ list }: EditorTabs, id: number): EditorTabs {
+  const newId = nextId(list);
+  const change = (tab: EditorTab): EditorTab =>
+    tab.id === id ? { id: newId, text: tab.text, isGenerated: false } : tab;
+  return { list: list.map(change), activeId: newId };
 }
 
 /**

@@ -2,7 +2,15 @@
  * The current login. The password stays in this browser tab: in memory, and in `sessionStorage` so
  * that it survives a reload. It is sent only in a header, never in a URL.
  */
-import { DEFAULT_PASSWORD, ROOT_USER, findZone, timeZone, type TimeZone } from '@tdnode/common';
+import {
+  DEFAULT_PASSWORD,
+  ROOT_USER,
+  dialectNamed,
+  findZone,
+  timeZone,
+  type SqlDialect,
+  type TimeZone,
+} from '@tdnode/common';
 import { serverErrorOf } from './server-error.ts';
 
 /** A login that the server has accepted. */
@@ -60,8 +68,16 @@ function selectZone(authorization: string, tz: string): Promise<Response> {
   return post(authorization, 'select timezone()', { tz });
 }
 
-/** False if the server does not tell. The editor then runs in the dialect that the server chooses. */
-async function lacksDialect(user: string, authorization: string): Promise<boolean> {
+/** The cells of the lists that name dialects; undefined where the server does not tell. */
+interface DialectSettings {
+  /** The user's own dialect, or `default`. */
+  readonly own: unknown;
+  /** `sqlDialect`, and where its value comes from. */
+  readonly value: unknown;
+  readonly origin: unknown;
+}
+
+async function dialectSettings(user: string, authorization: string): Promise<DialectSettings> {
   const rowsOf = async (sql: string): Promise<readonly (readonly unknown[])[]> => {
     const response = await post(authorization, sql, { dialect: '2' });
     return response.ok ? ((await response.json()) as { readonly data: unknown[][] }).data : [];
@@ -72,7 +88,22 @@ async function lacksDialect(user: string, authorization: string): Promise<boolea
   ]);
   const own = users.find(([name]) => name === user)?.at(-1);
   const [, value, , origin] = settings.find(([name]) => name === 'sqlDialect') ?? [];
+  return { own, value, origin };
+}
+
+/** False if the server does not tell. The editor then runs in the dialect that the server chooses. */
+async function lacksDialect(user: string, authorization: string): Promise<boolean> {
+  const { own, value, origin } = await dialectSettings(user, authorization);
   return own === 'default' && value === '2' && origin === 'default';
+}
+
+/** The dialect of this user's statements that choose none; undefined if the server does not tell. */
+export async function defaultDialect({
+  user,
+  authorization,
+}: Session): Promise<SqlDialect | undefined> {
+  const { own, value } = await dialectSettings(user, authorization);
+  return dialectNamed(String(own === 'default' ? value : own));
 }
 
 /**

@@ -2,6 +2,7 @@ import { inLargestUnit } from '../model/format.ts';
 import { faultsEn } from './faults.ts';
 import { durationEn } from './duration.ts';
 import { importEn } from './import.ts';
+import { linksEn } from './links.ts';
 import { operationsEn } from './operations.ts';
 import { risksEn } from './risks.ts';
 import { startEn } from './start.ts';
@@ -51,6 +52,7 @@ export const en = {
   skip: 'Skip to content',
   manual: { index: 'Manual', page: 'Help for this page' },
   ...faultsEn,
+  ...linksEn,
   ...startEn,
   ...supertableEn,
   connection: {

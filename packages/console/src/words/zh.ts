@@ -3,6 +3,7 @@ import { faultsZh } from './faults.ts';
 import { durationZh } from './duration.ts';
 import type { Words } from './en.ts';
 import { importZh } from './import.ts';
+import { linksZh } from './links.ts';
 import { operationsZh } from './operations.ts';
 import { risksZh } from './risks.ts';
 import { startZh } from './start.ts';
@@ -43,6 +44,7 @@ export const zh: Words = {
   skip: '跳到内容',
   manual: { index: '手册（英文）', page: '本页帮助（英文）' },
   ...faultsZh,
+  ...linksZh,
   ...startZh,
   ...supertableZh,
   connection: {
@@ -191,7 +193,8 @@ export const zh: Words = {
     keptFor: (days) => `保留 ${days} 天`,
     afterRows: (size, days) => `，${size}，保留 ${days} 天`,
     atMostRows: (count) => `最多 ${count} 行`,
-    atMostHelp: '此数据库太大，这里不做精确统计。该数字包含预聚合，以及已覆盖、已删除或已过期但尚未清除的行。',
+    atMostHelp:
+      '此数据库太大，这里不做精确统计。该数字包含预聚合，以及已覆盖、已删除或已过期但尚未清除的行。',
     notCounted: (why) => `未能统计行数（${why}）`,
     change: '更改……',
     optionsOf: (db) => `数据库 ${db}`,
@@ -317,7 +320,8 @@ export const zh: Words = {
   },
   diskUsage: {
     title: '磁盘占用',
-    help: (most) => `按大小列出前 ${most} 项，不含 WAL。多个超级表共用的数据块按行数估算。已覆盖或已删除的行在清除前仍会计入。`,
+    help: (most) =>
+      `按大小列出前 ${most} 项，不含 WAL。多个超级表共用的数据块按行数估算。已覆盖或已删除的行在清除前仍会计入。`,
     owner: '超级表或预聚合',
     rows: '文件中的行数',
     unflushedRows: '内存中的行数',

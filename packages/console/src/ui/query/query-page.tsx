@@ -1,12 +1,16 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import {
-  tabsOf,
+  MAX_TABS,
   titleOf,
   withAllGenerated,
   withGenerated,
+  withLinked,
+  withoutSettings,
   withoutTab,
   withNewTab,
+  withSettings,
   withText,
+  type EditorTab,
   type EditorTabs,
 } from '../../model/editor-tabs.ts';
 import { sampleQueries } from '../../model/sample.ts';
@@ -16,12 +20,15 @@ import { useDrops } from '../recovery/drop-notice.tsx';
 import type { Live } from '../use-cluster.ts';
 import { useDialect } from './dialect-choice.tsx';
 import type { Editor } from './editor.ts';
+import { LinkOpener } from './link-opener.tsx';
+import { LinkedTabView } from './linked-tab-view.tsx';
 import { SchemaTree } from './schema-tree.tsx';
 import { chartSql, filledRange } from './over-time.ts';
 import type { ColumnInfo } from './schema.ts';
 import { TabView } from './tab-view.tsx';
 import { CatalogContext } from './use-catalog.ts';
 import { useCompletion } from './use-completion.ts';
+import { useEditorTabs, type ChangeTabs } from './use-editor-tabs.ts';
 import { DEFAULT_RANGE, useTimeRange } from './use-time-range.ts';
 
 interface Props {
@@ -35,26 +42,7 @@ interface Props {
   readonly request: { readonly sql: string } | undefined;
 }
 
-const KEY = 'tdnode-sheets';
 const DB_KEY = 'tdnode-database';
-const FIRST_TEXT = 'show databases;\n';
-
-/** The editor tabs, persisted in `sessionStorage` across reloads. */
-function useEditorTabs(): readonly [
-  EditorTabs,
-  (change: (before: EditorTabs) => EditorTabs) => void,
-] {
-  const [tabs, setTabs] = useState(() =>
-    tabsOf(JSON.parse(sessionStorage.getItem(KEY) ?? JSON.stringify([FIRST_TEXT])) as string[]),
-  );
-  const change = (update: (before: EditorTabs) => EditorTabs): void =>
-    setTabs((before) => {
-      const after = update(before);
-      sessionStorage.setItem(KEY, JSON.stringify(after.list.map(({ text }) => text)));
-      return after;
-    });
-  return [tabs, change];
-}
 
 /**
  * The session with the database of the last `use`. The server remembers that per connection, and a
@@ -100,6 +88,29 @@ export function QueryPage({ live, session, isShown, sample, request }: Props) {
     if (filled.status === 'fulfilled' && filled.value !== undefined) range.choose(filled.value);
     runGenerated(chartSql(table, columns));
   };
+  const viewOf = (tab: EditorTab) => {
+    const { id, settings } = tab;
+    const common = {
+      tab,
+      isActive: id === tabs.activeId,
+      session: editorSession,
+      mayWrite: live.state?.here['dnode']?.privilege !== 'readable',
+      schema,
+      editors: editors.current,
+      onText: (text: string) => change((before) => withText(before, id, text)),
+    };
+    if (settings === undefined)
+      return <TabView key={id} {...common} range={range} dialect={dialect} onUse={onUse} />;
+    return (
+      <LinkedTabView
+        key={id}
+        {...common}
+        settings={settings}
+        onSettings={(changed) => change((before) => withSettings(before, id, changed))}
+        onDetach={() => change((before) => withoutSettings(before, id))}
+      />
+    );
+  };
   return (
     <div class="query page">
       <h1 class="for-readers">{words.pages.query}</h1>
@@ -116,21 +127,11 @@ export function QueryPage({ live, session, isShown, sample, request }: Props) {
       </CatalogContext.Provider>
       <div class="desk">
         <Tabs tabs={tabs} onChange={change} />
-        {tabs.list.map((tab) => (
-          <TabView
-            key={tab.id}
-            tab={tab}
-            isActive={tab.id === tabs.activeId}
-            session={editorSession}
-            onUse={onUse}
-            mayWrite={live.state?.here['dnode']?.privilege !== 'readable'}
-            schema={schema}
-            range={range}
-            dialect={dialect}
-            editors={editors.current}
-            onText={(text) => change((before) => withText(before, tab.id, text))}
-          />
-        ))}
+        <LinkOpener
+          hasRoom={tabs.list.length < MAX_TABS}
+          onOpen={(query) => change((before) => withLinked(before, query))}
+        />
+        {tabs.list.map(viewOf)}
       </div>
     </div>
   );
@@ -141,11 +142,17 @@ function Tabs({
   onChange,
 }: {
   readonly tabs: EditorTabs;
-  readonly onChange: (change: (before: EditorTabs) => EditorTabs) => void;
+  readonly onChange: ChangeTabs;
 }) {
   const { query } = useWords();
+  const strip = useRef<HTMLElement>(null);
+  // A new tab may lie beyond the edge of a narrow window.
+  useEffect(() => {
+    const active = strip.current!.querySelector('[data-front=true]');
+    active?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+  }, [activeId]);
   return (
-    <nav class="tabs" aria-label={query.sheets}>
+    <nav ref={strip} class="tabs" aria-label={query.sheets}>
       {list.map(({ id, text }) => {
         const title = titleOf(text) || query.emptySheet;
         return (

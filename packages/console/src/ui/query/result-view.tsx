@@ -6,6 +6,7 @@ import { countText } from '../../model/format.ts';
 import type { Table } from '../../model/table.ts';
 import type { RowsResult } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
+import { copyText } from '../clipboard.ts';
 import { EmptyRange } from './empty-range.tsx';
 import { ExportButton } from './export-button.tsx';
 import { Grid } from './grid.tsx';
@@ -15,20 +16,10 @@ import type { RangeControl } from './use-time-range.ts';
 
 const MAX_COPIED_ROWS = 100_000;
 
-/**
- * Copies tab-separated cells for pasting into a spreadsheet. It avoids `navigator.clipboard`, which
- * requires HTTPS.
- */
-function copy({ columns, rows }: Table): void {
-  const text = [...csvOf({ columns, rows: Math.min(rows, MAX_COPIED_ROWS) }, undefined, '\t')].join(
-    '',
-  );
-  const listen = (event: ClipboardEvent): void => {
-    event.clipboardData?.setData('text/plain', text);
-    event.preventDefault();
-  };
-  document.addEventListener('copy', listen, { once: true });
-  document.execCommand('copy');
+/** Copies tab-separated cells for pasting into a spreadsheet; false if the browser refuses. */
+function copy({ columns, rows }: Table): boolean {
+  const pieces = csvOf({ columns, rows: Math.min(rows, MAX_COPIED_ROWS) }, undefined, '\t');
+  return copyText([...pieces].join(''));
 }
 
 interface Props {
@@ -82,7 +73,7 @@ export function ResultView({ result, zone, range }: Props) {
         {truncatedBy !== undefined && (
           <p class="cut">{words.cut[truncatedBy](countText(table.rows))}</p>
         )}
-        <button type="button" class="quiet" onClick={() => (copy(table), setIsCopied(true))}>
+        <button type="button" class="quiet" onClick={() => setIsCopied(copy(table))}>
           {isCopied ? words.copied : words.copy}
         </button>
         <ExportButton result={{ ...result, table }} format="csv" />

@@ -83,7 +83,9 @@ export async function countRows(
   if (sources.length > MAX_COUNTED_SOURCES) return undefined;
   if (sources.length === 0) return 0;
   // A rollup would also count rows that have expired.
-  const selects = sources.map(({ sql }) => `select /*+ skip_tsma() */ count(*) as total from ${sql}`);
+  const selects = sources.map(
+    ({ sql }) => `select /*+ skip_tsma() */ count(*) as total from ${sql}`,
+  );
   const counts = await queryAllRows(session, selects.join(' union all '), signal);
   return counts.reduce((sum, row) => sum + Number(row['total']), 0);
 }

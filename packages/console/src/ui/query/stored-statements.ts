@@ -14,6 +14,11 @@ const MAX_ENTRIES: Readonly<Record<StatementList, number>> = { ran: 50, saved: I
 const MAX_LENGTH = 5000;
 const SECRET = /\b(?:pass|token)\b/iu;
 
+/** Whether a text may contain a password or a token. */
+export function mayHaveSecret(sql: string): boolean {
+  return SECRET.test(sql);
+}
+
 /** Returns the statements of one list. */
 export function storedStatements(which: StatementList): readonly string[] {
   return JSON.parse(localStorage.getItem(KEYS[which]) ?? '[]') as string[];
@@ -25,7 +30,7 @@ function put(which: StatementList, list: readonly string[]): void {
 
 /** Moves or adds a statement to the front of the history. */
 export function rememberStatement(sql: string): void {
-  if (SECRET.test(sql) || sql.length > MAX_LENGTH) return;
+  if (mayHaveSecret(sql) || sql.length > MAX_LENGTH) return;
   put('ran', [sql, ...storedStatements('ran').filter((one) => one !== sql)]);
 }
 

@@ -12,12 +12,14 @@ import { Editor } from './editor.ts';
 import { HistoryChoice } from './history-choice.tsx';
 import { OutcomeText } from './outcome-text.tsx';
 import { ScriptResults } from './script-results.tsx';
+import { ShareButton } from './share-button.tsx';
 import { RangeChoice, RefreshChoice } from './time-choices.tsx';
 import { useRefreshingRunner, type RefreshingRunner } from './use-refreshing-runner.ts';
 import { useScript } from './use-script.ts';
 import type { RangeControl } from './use-time-range.ts';
 
-interface Props {
+/** What a tab needs from the Query page. */
+export interface TabViewProps {
   readonly tab: EditorTab;
   readonly isActive: boolean;
   readonly session: Session;
@@ -33,7 +35,7 @@ interface Props {
 }
 
 /** One editor tab: the editor, its toolbar, and its results. */
-export function TabView(props: Props) {
+export function TabView(props: TabViewProps) {
   const { isActive, session, schema, range, dialect, editors, onText, onUse } = props;
   const { id, text, isGenerated } = props.tab;
   const words = useWords();
@@ -87,7 +89,10 @@ export function TabView(props: Props) {
   );
 }
 
-interface BarProps extends Pick<Props, 'session' | 'mayWrite' | 'range' | 'dialect' | 'onText'> {
+interface BarProps extends Pick<
+  TabViewProps,
+  'session' | 'mayWrite' | 'range' | 'dialect' | 'onText'
+> {
   readonly runner: RefreshingRunner;
   readonly text: string;
   /** Returns what Run would run. */
@@ -141,6 +146,7 @@ function Bar({
         {usesRange(text) && <RangeChoice control={range} zone={session.zone} />}
         {runner.mayRepeat && <RefreshChoice ms={runner.refreshMs} onChoose={runner.setRefreshMs} />}
         <DialectChoice state={dialect} />
+        <ShareButton text={text} session={session} dialect={dialect.chosen} range={range.range} />
         <HistoryChoice text={text} onChoose={onText} />
       </div>
     </div>
