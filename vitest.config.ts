@@ -101,6 +101,7 @@ const FULL_ONLY = [
   'backup/backup-s3',
   'cluster/{clocks,cluster,entrypoint,founding,http-threads,one-host-down,thread-links}',
   'console/{console,console-import,console-operations,console-transfers}',
+  'console/{console-links,console-parquet}',
   'feed/subscribers',
   'hosts/{host-scripts,install,mistakes,netlab-cluster,take-over,tutorials,two-hosts}',
   'library/{connect,many-customers}',

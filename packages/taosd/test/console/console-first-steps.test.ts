@@ -1,9 +1,9 @@
 /** The console's first steps, sidebar, typed ranges and drop dialog, on a server that starts empty. */
 import { until, sql } from '@tdnode/testkit';
-import type { Locator, Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startTaosd, type Taosd } from '../harness.ts';
-import { CHROMIUM, ask, confirm, logIn, useBrowser } from './console-harness.ts';
+import { CHROMIUM, ask, button, confirm, logIn, useBrowser } from './console-harness.ts';
 
 const LOAD = 'Load sample data';
 const SAMPLE_ROWS = 8040;
@@ -25,10 +25,6 @@ async function visit(path: string): Promise<Page> {
   const page = await open({ timezoneId: 'Asia/Tokyo' }, path);
   await logIn(page);
   return page;
-}
-
-function button(page: Page, name: string): Locator {
-  return page.getByRole('button', { name, exact: true }).first();
 }
 
 test('a user who may not create a database is told whom to ask', async () => {

@@ -1,7 +1,7 @@
 /** Drives the web console in Chromium. */
 import { existsSync } from 'node:fs';
 import { LIMIT_MS, skipUnless } from '@tdnode/testkit';
-import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
+import { chromium, type Browser, type BrowserContextOptions, type Locator, type Page } from 'playwright-core';
 import { afterAll, beforeEach, expect } from 'vitest';
 import type { Taosd } from '../harness.ts';
 
@@ -77,4 +77,9 @@ export async function confirm(page: Page, title: string): Promise<void> {
   const dialog = page.getByRole('dialog', { name: title, exact: true });
   await dialog.getByRole('button', { name: 'Run' }).press('Enter');
   await dialog.waitFor({ state: 'detached' });
+}
+
+/** The first button with exactly this name that is not hidden. */
+export function button(page: Page, name: string): Locator {
+  return page.getByRole('button', { name, exact: true }).first();
 }
