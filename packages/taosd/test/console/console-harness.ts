@@ -1,7 +1,13 @@
 /** Drives the web console in Chromium. */
 import { existsSync } from 'node:fs';
 import { LIMIT_MS, skipUnless } from '@tdnode/testkit';
-import { chromium, type Browser, type BrowserContextOptions, type Locator, type Page } from 'playwright-core';
+import {
+  chromium,
+  type Browser,
+  type BrowserContextOptions,
+  type Locator,
+  type Page,
+} from 'playwright-core';
 import { afterAll, beforeEach, expect } from 'vitest';
 import type { Taosd } from '../harness.ts';
 

@@ -91,7 +91,9 @@ async function duckRows(query: string): Promise<unknown[][]> {
 
 async function unitsIn(file: string): Promise<unknown[]> {
   const unit = String.raw`regexp_extract(logical_type, '(\w+)=\w+Seconds', 1)`;
-  const rows = await duckRows(`select ${unit} from parquet_schema('${file}') where type is not null`);
+  const rows = await duckRows(
+    `select ${unit} from parquet_schema('${file}') where type is not null`,
+  );
   return rows.flat();
 }
 

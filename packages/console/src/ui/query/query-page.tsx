@@ -1,34 +1,19 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import {
-  MAX_TABS,
-  titleOf,
-  withAllGenerated,
-  withGenerated,
-  withLinked,
-  withoutSettings,
-  withoutTab,
-  withNewTab,
-  withSettings,
-  withText,
-  type EditorTab,
-  type EditorTabs,
-} from '../../model/editor-tabs.ts';
+import { withAllGenerated, withGenerated } from '../../model/editor-tabs.ts';
 import { sampleQueries } from '../../model/sample.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import { useDrops } from '../recovery/drop-notice.tsx';
 import type { Live } from '../use-cluster.ts';
+import { Desk } from './desk.tsx';
 import { useDialect } from './dialect-choice.tsx';
 import type { Editor } from './editor.ts';
-import { LinkOpener } from './link-opener.tsx';
-import { LinkedTabView } from './linked-tab-view.tsx';
 import { SchemaTree } from './schema-tree.tsx';
 import { chartSql, filledRange } from './over-time.ts';
 import type { ColumnInfo } from './schema.ts';
-import { TabView } from './tab-view.tsx';
 import { CatalogContext } from './use-catalog.ts';
 import { useCompletion } from './use-completion.ts';
-import { useEditorTabs, type ChangeTabs } from './use-editor-tabs.ts';
+import { useEditorTabs } from './use-editor-tabs.ts';
 import { DEFAULT_RANGE, useTimeRange } from './use-time-range.ts';
 
 interface Props {
@@ -88,29 +73,6 @@ export function QueryPage({ live, session, isShown, sample, request }: Props) {
     if (filled.status === 'fulfilled' && filled.value !== undefined) range.choose(filled.value);
     runGenerated(chartSql(table, columns));
   };
-  const viewOf = (tab: EditorTab) => {
-    const { id, settings } = tab;
-    const common = {
-      tab,
-      isActive: id === tabs.activeId,
-      session: editorSession,
-      mayWrite: live.state?.here['dnode']?.privilege !== 'readable',
-      schema,
-      editors: editors.current,
-      onText: (text: string) => change((before) => withText(before, id, text)),
-    };
-    if (settings === undefined)
-      return <TabView key={id} {...common} range={range} dialect={dialect} onUse={onUse} />;
-    return (
-      <LinkedTabView
-        key={id}
-        {...common}
-        settings={settings}
-        onSettings={(changed) => change((before) => withSettings(before, id, changed))}
-        onDetach={() => change((before) => withoutSettings(before, id))}
-      />
-    );
-  };
   return (
     <div class="query page">
       <h1 class="for-readers">{words.pages.query}</h1>
@@ -125,67 +87,17 @@ export function QueryPage({ live, session, isShown, sample, request }: Props) {
           onDraw={(table, columns) => void draw(table, columns)}
         />
       </CatalogContext.Provider>
-      <div class="desk">
-        <Tabs tabs={tabs} onChange={change} />
-        <LinkOpener
-          hasRoom={tabs.list.length < MAX_TABS}
-          onOpen={(query) => change((before) => withLinked(before, query))}
-        />
-        {tabs.list.map(viewOf)}
-      </div>
+      <Desk
+        tabs={tabs}
+        onChange={change}
+        session={editorSession}
+        onUse={onUse}
+        mayWrite={live.state?.here['dnode']?.privilege !== 'readable'}
+        schema={schema}
+        range={range}
+        dialect={dialect}
+        editors={editors.current}
+      />
     </div>
-  );
-}
-
-function Tabs({
-  tabs: { list, activeId },
-  onChange,
-}: {
-  readonly tabs: EditorTabs;
-  readonly onChange: ChangeTabs;
-}) {
-  const { query } = useWords();
-  const strip = useRef<HTMLElement>(null);
-  // A new tab may lie beyond the edge of a narrow window.
-  useEffect(() => {
-    const active = strip.current!.querySelector('[data-front=true]');
-    active?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
-  }, [activeId]);
-  return (
-    <nav ref={strip} class="tabs" aria-label={query.sheets}>
-      {list.map(({ id, text }) => {
-        const title = titleOf(text) || query.emptySheet;
-        return (
-          <span key={id} class="tab" data-front={id === activeId}>
-            <button
-              type="button"
-              aria-current={id === activeId}
-              onClick={() => onChange((before) => ({ ...before, activeId: id }))}
-            >
-              {title}
-            </button>
-            {list.length > 1 && (
-              <button
-                type="button"
-                class="close"
-                aria-label={query.closeSheet(title)}
-                onClick={() => onChange((before) => withoutTab(before, id))}
-              >
-                ×
-              </button>
-            )}
-          </span>
-        );
-      })}
-      <button
-        type="button"
-        class="quiet"
-        aria-label={query.newSheet}
-        title={query.newSheet}
-        onClick={() => onChange(withNewTab)}
-      >
-        +
-      </button>
-    </nav>
   );
 }

@@ -140,13 +140,13 @@ function Bar({
           range={range.range}
         />
       )}
+      <ShareButton text={text} session={session} dialect={dialect.chosen} range={range.range} />
       <OutcomeText outcome={outcome} />
       <div class="choices">
         {session.db !== undefined && <span class="hint">{query.currentDb(session.db)}</span>}
         {usesRange(text) && <RangeChoice control={range} zone={session.zone} />}
         {runner.mayRepeat && <RefreshChoice ms={runner.refreshMs} onChoose={runner.setRefreshMs} />}
         <DialectChoice state={dialect} />
-        <ShareButton text={text} session={session} dialect={dialect.chosen} range={range.range} />
         <HistoryChoice text={text} onChoose={onText} />
       </div>
     </div>
