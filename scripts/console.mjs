@@ -49,6 +49,31 @@ function sharedModules(root) {
   };
 }
 
+/**
+ * An esbuild plugin that keeps the Parquet writer out of the files that the page loads at its start.
+ * esbuild puts a module wherever an index that exports it is imported, and the importer imports that
+ * of `parquet`. So the console's own imports get a copy of the writer, by a suffix to its path.
+ */
+function lateParquetWriter(root) {
+  const source = path.join(root, 'packages/console/src');
+  const contents = `export { distinctNames } from './names.js';
+    export { ParquetWriter } from './writer.js?console';`;
+  return {
+    name: 'Parquet writer on first use',
+    setup(page) {
+      const filter = /^@tdnode\/parquet$/;
+      const namespace = 'parquet-writer';
+      page.onResolve({ filter }, ({ path: name, importer }) =>
+        importer.startsWith(source) ? { path: name, namespace } : undefined,
+      );
+      page.onLoad({ filter, namespace }, () => ({
+        contents,
+        resolveDir: path.join(root, 'packages/parquet/dist'),
+      }));
+    },
+  };
+}
+
 /** Builds the page and returns its source files. */
 export async function buildConsole(root) {
   const folder = path.join(root, 'packages/console');
@@ -74,7 +99,7 @@ export async function buildConsole(root) {
     loader: { '.woff2': 'dataurl', '.svg': 'text' },
     logLevel: 'warning',
     legalComments: 'none',
-    plugins: [sharedModules(root)],
+    plugins: [sharedModules(root), lateParquetWriter(root)],
   });
   const missing = Object.values(metafile.outputs)
     .flatMap(({ imports }) => imports)

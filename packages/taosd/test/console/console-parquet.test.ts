@@ -97,6 +97,18 @@ async function unitsIn(file: string): Promise<unknown[]> {
   return rows.flat();
 }
 
+/** Whether a script that the page has fetched names one of Parquet's encodings. */
+async function hasLoadedWriter(page: Page): Promise<boolean> {
+  const urls = await page.evaluate<string[]>(
+    `performance.getEntriesByType('resource').map(({ name }) => name)`,
+  );
+  for (const url of urls.filter((one) => one.endsWith('.js'))) {
+    const script = await page.request.get(url);
+    if ((await script.text()).includes('DELTA_BINARY_PACKED')) return true;
+  }
+  return false;
+}
+
 describe.for([
   { source: 'the page', rows: ROW_LIMIT - 1 },
   { source: 'a second run', rows: ROW_LIMIT + 1 },
@@ -139,12 +151,9 @@ test('a truncated result is exported in full, by code that is fetched only then'
   const page = await visit();
   await ask(page, 'select * from d.many');
   await button(page, 'Parquet').waitFor();
-  const fetching = page.waitForResponse(
-    async (response) =>
-      response.url().endsWith('.js') && (await response.text()).includes('console of TDnode'),
-  );
+  expect(await hasLoadedWriter(page)).toBe(false);
   const file = await download(page);
-  await fetching;
+  expect(await hasLoadedWriter(page)).toBe(true);
   const totals = await duckRows(`select count(distinct ts), sum(v) from read_parquet('${file}')`);
   expect(totals).toEqual([[String(MANY_ROWS), String((MANY_ROWS * (MANY_ROWS - 1)) / 2)]]);
 });
