@@ -5,7 +5,7 @@ import { pageHtml, type Layout } from './layout.ts';
 import { chaptersOf, withoutInternals } from './navigation.ts';
 import { outlineOf, type Outline } from './outline.ts';
 import { renderArticle, type Article, type ReadFile } from './render.ts';
-import { INDEX_FILE, attachmentType, attachmentUrl, isPage, pageUrl } from './urls.ts';
+import { INDEX_FILE, attachmentType, attachmentUrl, isPage, linkTarget, pageUrl } from './urls.ts';
 
 /** A file of the site, before compression. */
 export interface BuiltFile {
@@ -18,8 +18,8 @@ interface Page extends Article {
   readonly outline: Outline;
 }
 
-/** The server sends this page for every path that the site lacks. */
-const MISSING_FILE = 'docs/404.md';
+/** The server sends this page for every path that the site lacks. It is built as if it lay beside the index. */
+const MISSING_FILE = linkTarget(INDEX_FILE, '404.md').file;
 const MISSING_TEXT = `# Page not found
 
 The manual of this release has no such page. Search for its subject, or see the [list of all pages](README.md).
