@@ -3,7 +3,7 @@ import { isRead } from '../model/first-tokens.ts';
 import { readArrow } from '../model/parquet/arrow-stream.ts';
 import type { TypedResult } from '../model/parquet/cell-batch.ts';
 import { parquetFile } from '../model/parquet/parquet-file.ts';
-import { knowsPrecisions, typedTable } from '../model/parquet/table-cells.ts';
+import { typedTable } from '../model/parquet/table-cells.ts';
 import type { ExportOptions } from './export.ts';
 import { postForBytes, type RowsResult } from './sql.ts';
 
@@ -13,12 +13,11 @@ const ARROW = 'application/vnd.apache.arrow.stream';
 /** The page handles clicks and shows the progress at least this often. */
 const SLICE_MS = 100;
 
-/** The rows on the page if they suffice for the file, or else those of a second run. */
+/** A read runs again, because the page has its computed numbers only to nine decimals. */
 async function rowsToExport(result: RowsResult, signal: AbortSignal): Promise<TypedResult> {
-  const { session, sql, dialect, table, truncatedBy } = result;
-  // Only a read may run again for its types: a subscription never ends, and a change would repeat.
-  const needsTypes = isRead(sql) && !knowsPrecisions(table);
-  if (truncatedBy === undefined && !needsTypes) return typedTable(table);
+  const { session, sql, dialect, table } = result;
+  // Nothing else may run again: a subscription never ends, and a change would be repeated.
+  if (!isRead(sql)) return typedTable(table);
   return readArrow(await postForBytes(session, sql, { dialect, signal, accept: ARROW }));
 }
 

@@ -110,8 +110,8 @@ async function hasLoadedWriter(page: Page): Promise<boolean> {
 }
 
 describe.for([
-  { source: 'the page', rows: ROW_LIMIT - 1 },
-  { source: 'a second run', rows: ROW_LIMIT + 1 },
+  { source: 'a complete result', rows: ROW_LIMIT - 1 },
+  { source: 'a truncated result', rows: ROW_LIMIT + 1 },
 ])('from $source', ({ rows }) => {
   test('every type keeps its values and NULL, and repeated names are numbered', async () => {
     const names = VALUES.map((_, c) => `c${c}`);
@@ -139,6 +139,19 @@ test.for(['where moment is null', 'where ts > now'])(
   'a time column without values keeps its precision: %s',
   async (where) => {
     expect(await unitsIn(await exported(`select moment from ns.t ${where}`))).toEqual(['NANOS']);
+  },
+);
+
+test('computed numbers are not rounded as on the page', async () => {
+  const file = await exported('select 1 / 3 as third, 1 / 1e12 as tiny');
+  expect(await duckRows(`from read_parquet('${file}')`)).toEqual([[1 / 3, 1e-12]]);
+});
+
+test.for(['show databases', 'describe d.t'])(
+  'the result of %s is exported too',
+  async (statement) => {
+    const rows = await duckRows(`from read_parquet('${await exported(statement)}')`);
+    expect(rows.length).toBeGreaterThan(1);
   },
 );
 

@@ -2,7 +2,7 @@ import { SqlType, timeZone } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { ResultReader } from '../result-reader.ts';
 import type { Table } from '../table.ts';
-import { knowsPrecisions, typedTable } from './table-cells.ts';
+import { typedTable } from './table-cells.ts';
 
 /** A result of one column, from the JSON of its values. */
 function tableOf(type: SqlType, values: readonly string[]): Table {
@@ -38,14 +38,8 @@ test.each([
   ['ns', '1970-01-01T00:00:01.000000000Z', 1_000_000_000n],
 ])('a time in %s: %s', async (precision, text, ticks) => {
   const table = tableOf(SqlType.TIMESTAMP, ['null', `"${text}"`]);
-  expect(knowsPrecisions(table)).toBe(true);
   expect(typedTable(table).columns).toMatchObject([{ precision }]);
   expect(await cellsOf(table)).toEqual([null, ticks]);
-});
-
-test('a time column without a value has no known precision', () => {
-  expect(knowsPrecisions(tableOf(SqlType.TIMESTAMP, []))).toBe(false);
-  expect(knowsPrecisions(tableOf(SqlType.TIMESTAMP, ['null']))).toBe(false);
 });
 
 test('a long result keeps its order across batches', async () => {

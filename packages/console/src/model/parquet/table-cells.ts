@@ -10,13 +10,6 @@ const NANO_DIGITS = 9;
 const HEX_PREFIX = String.raw`\x`;
 const encoder = new TextEncoder();
 
-/** JSON tells a timestamp's precision only by its digits, so a column without a value has none. */
-export function knowsPrecisions({ columns, rows }: Table): boolean {
-  const hasValue = ({ numbers }: Column): boolean =>
-    numbers.subarray(0, rows).some((ms) => !Number.isNaN(ms));
-  return columns.filter(({ kind }) => kind === 'time').every(hasValue);
-}
-
 function writtenColumn({ name, type, digits }: Column): WrittenColumn {
   // REST sends BINARY as text, so it is always valid UTF-8.
   const written = type === SqlType.BINARY ? SqlType.NCHAR : (type as SqlType);
