@@ -472,7 +472,7 @@ const CLOSED = ['/pipe/1/*', '/pipe/2/*', '/mqtt/preview'];
 const STATUS = ['/metrics', '/events'];
 /** Logins, health checks, static files, and the answer to an unknown path. */
 const WITHOUT_TABLES =
-  /^(\/(rest|restful|grafana)(\/login)?(\/\*)?|\/-\/\w+|\/(health|ready|ping|settings|console\/\*)?|\/rpc\/sql\/hello)$/u;
+  /^(\/(rest|restful|grafana)(\/login)?(\/\*)?|\/-\/\w+|\/(health|ready|ping|settings|console\/\*|manual(\/\*)?)?|\/rpc\/sql\/hello)$/u;
 
 describe('routes', () => {
   test('every one has a case', () => {
