@@ -185,10 +185,15 @@ test('devices with wrong clocks neither stop the removal nor cost the newest row
     await site.write(1, `d.wrong using d.s tags (-1) values ${values}`);
   }
   await site.cluster.advance(20_000);
-  const { bytes } = await site.size();
+  const { bytes, keptFrom } = await site.size();
   expect(bytes / (2 * MIB)).toBeGreaterThan(0.7);
   expect(bytes / (2 * MIB)).toBeLessThan(1);
-  await site.expectCut();
+  // Earlier rows may be left: while the rollup delays a cut, the next round may choose a smaller one.
+  const rows = site.rows - Math.ceil((keptFrom - site.start) / ROW_MS);
+  const counts = await site.run(
+    `select count(pad) from d.s where g >= 0 and ts >= ${keptFrom} partition by tbname`,
+  );
+  expect(counts).toEqual(Array.from({ length: TABLES }, () => [rows]));
 });
 
 test('the status says why a database stays above its limit', async () => {
