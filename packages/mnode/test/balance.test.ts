@@ -8,6 +8,7 @@ import { pause, until, sql, isFull, expectEqualReplicas } from '@tdnode/testkit'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 
 const NOT_IN_DNODE = 824;
+const ALREADY_MOVING = 769;
 const BEGIN = 1_600_000_000_000;
 const ROWS = 20_000;
 const ROWS_PER_STATEMENT = 5000;
@@ -152,8 +153,15 @@ describe('balance 0', () => {
     expect(await sql(dnode, own)).toEqual([[written, (written * (written - 1)) / 2]]);
   }
 
+  /** The vgroup's previous move may still be ending, although `show vgroups` has its result. */
   async function move(vgId: number, from: number, to: number): Promise<void> {
-    await sql(cluster.first, `alter dnode ${from} balance "vnode:${vgId}-dnode:${to}"`);
+    const text = `alter dnode ${from} balance "vnode:${vgId}-dnode:${to}"`;
+    let code: number | undefined;
+    await until(async () => {
+      ({ code } = await cluster.first.sql(text));
+      return code !== ALREADY_MOVING;
+    });
+    expect(code, text).toBe(0);
   }
 
   /** Requests the move again, until it is either complete or accepted. */
