@@ -1,8 +1,6 @@
 /** Alert rules on whole servers, with mock webhooks. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { startCluster, startDnode, waitForLog, type LocalDnode } from '@tdnode/testcluster';
-import { until, endPoint, refusal, sql, type SqlResponse } from '@tdnode/testkit';
+import { endPoint, refusal, sql, temporaryFolder, until, type SqlResponse } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { MockWebhook, targetLines } from './mock-webhook.ts';
 
@@ -58,7 +56,7 @@ async function metricsOf(dnode: LocalDnode): Promise<string[]> {
 
 describe('one dnode', () => {
   const [chat, flaky, dead] = [new MockWebhook(), new MockWebhook(), new MockWebhook()];
-  const backups = mkdtempSync(`${tmpdir()}/tdnode-backups-`);
+  const backups = temporaryFolder('backups');
   let dnode: LocalDnode;
 
   beforeAll(async () => {
@@ -76,7 +74,6 @@ describe('one dnode', () => {
   });
   afterAll(async () => {
     await dnode.kill();
-    rmSync(backups, { recursive: true });
     for (const webhook of [chat, flaky, dead]) webhook.close();
   });
 

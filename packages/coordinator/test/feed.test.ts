@@ -1,8 +1,14 @@
 /** The change feed, while vgroups move, split, fail over and are restored. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { startCluster, startDnode, type LocalDnode } from '@tdnode/testcluster';
-import { MeterLoad, createMeters, until, endPoint, sql, isFull } from '@tdnode/testkit';
+import {
+  MeterLoad,
+  createMeters,
+  endPoint,
+  isFull,
+  sql,
+  temporaryFolder,
+  until,
+} from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { SteadyConsumer } from '../../websocket/test/steady-consumer.ts';
 import { TmqClient, type TmqRow } from '../../websocket/test/tmq-client.ts';
@@ -201,8 +207,7 @@ test('a stalled consumer costs bounded disk space, and gets an error for its gap
 });
 
 test('topics come back with undrop and restore, and a restored table is read from its next row', async () => {
-  const backups = mkdtempSync(`${tmpdir()}/tdnode-backups-`);
-  onTestFinished(() => rmSync(backups, { recursive: true, force: true }));
+  const backups = temporaryFolder('backups');
   const first = await startDnode({ backupTarget: `file://${backups}` });
   await sql(first, 'create database d');
   await createMeters(first, 'd', 2);
@@ -230,8 +235,7 @@ test('topics come back with undrop and restore, and a restored table is read fro
 });
 
 test('a continuous query counts the rows of a restored child table', async () => {
-  const backups = mkdtempSync(`${tmpdir()}/tdnode-backups-`);
-  onTestFinished(() => rmSync(backups, { recursive: true, force: true }));
+  const backups = temporaryFolder('backups');
   const settings = { backupTarget: `file://${backups}`, maxFirstStreamCompDelay: 1000 };
   const first = await startDnode(settings);
   await sql(first, 'create database d');

@@ -1,15 +1,12 @@
 /** Duplicate timestamps through every dnode of a cluster, and in the copies of its vgroups. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { startCluster } from '@tdnode/testcluster';
-import { until, sql, expectEqualReplicas } from '@tdnode/testkit';
-import { expect, onTestFinished, test } from 'vitest';
+import { expectEqualReplicas, sql, temporaryFolder, until } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
 
 const T = Date.now();
 
 test('what a write has resolved stays so in replicas, splits and restores', async () => {
-  const folder = mkdtempSync(`${tmpdir()}/tdnode-duplicates-`);
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder('duplicates');
   const { first, dnodes } = await startCluster({
     dnodes: 2,
     settings: { backupTarget: `file://${folder}` },

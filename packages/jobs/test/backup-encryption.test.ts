@@ -1,14 +1,12 @@
 /** Encrypted backups, in a folder that already has an unencrypted one. */
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { startDnode, type LocalDnode } from '@tdnode/testcluster';
-import { refusal, sql, FastClock } from '@tdnode/testkit';
-import { expect, onTestFinished, test } from 'vitest';
+import { FastClock, refusal, sql, temporaryFolder } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
 
 test('backups and WAL are encrypted, and restore only with their key', async () => {
-  const folder = mkdtempSync(`${tmpdir()}/tdnode-encryption-`);
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder('encryption');
   const target = `${folder}/target`;
   mkdirSync(target);
   const [key, otherKey] = [randomBytes(32).toString('hex'), randomBytes(32).toString('hex')];

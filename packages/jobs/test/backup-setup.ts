@@ -1,10 +1,8 @@
 /** Clusters with a folder as their backup target, and a database to back up. */
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { moment, startCluster, type LocalCluster, type LocalDnode } from '@tdnode/testcluster';
-import { sql, createMeters, FastClock } from '@tdnode/testkit';
-import { onTestFinished } from 'vitest';
+import { FastClock, createMeters, sql, temporaryFolder } from '@tdnode/testkit';
 
 const SMALL_VGROUPS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 2 };
 export const ARCHIVING = { backupWal: 1, backupWalInterval: 1 };
@@ -12,8 +10,7 @@ export const ARCHIVING = { backupWal: 1, backupWalInterval: 1 };
 export const clock = new FastClock();
 
 export function newTarget(): string {
-  const parent = mkdtempSync(path.join(tmpdir(), 'tdnode-backups-'));
-  onTestFinished(() => rmSync(parent, { recursive: true, force: true }));
+  const parent = temporaryFolder('backups');
   mkdirSync(`${parent}/target`);
   return `${parent}/target`;
 }

@@ -1,19 +1,17 @@
 /** A restore takes the backup that was meant, and says what it lacks. */
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { type Settings } from '@tdnode/launch';
 import { moment, startCluster, startDnode, waitForLog, type LocalDnode } from '@tdnode/testcluster';
-import { until, refusal, sql, FastClock, endPoint } from '@tdnode/testkit';
-import { expect, onTestFinished, test } from 'vitest';
+import { FastClock, endPoint, refusal, sql, temporaryFolder, until } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
 
 const ARCHIVING = { backupWal: 1, backupWalInterval: 1 };
 /** Clusters that share a target must agree on the time. */
 const clock = new FastClock();
 
 function newTarget(): { folder: string; backupTarget: string } {
-  const folder = mkdtempSync(`${tmpdir()}/tdnode-target-`);
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder('target');
   return { folder, backupTarget: `file://${folder}` };
 }
 

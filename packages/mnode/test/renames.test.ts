@@ -1,23 +1,16 @@
 /** Renames beside the caches of other dnodes, grants, restarts and backups. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { moment, startCluster, startDnode, waitForLog, type LocalDnode } from '@tdnode/testcluster';
-import { until, sql, WITH_POSTGRES } from '@tdnode/testkit';
+import { WITH_POSTGRES, sql, temporaryFolder, until } from '@tdnode/testkit';
 import { Client } from 'pg';
-import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 
-const folder = mkdtempSync(`${tmpdir()}/tdnode-renames-`);
+const folder = temporaryFolder('renames');
 const backupTarget = `file://${folder}`;
 
 const settings = { ...WITH_POSTGRES, backupTarget, backupWal: 1, numOfMnodes: 1 };
 const cluster = await startCluster({ dnodes: 2, settings });
 const [first, second] = cluster.dnodes as [LocalDnode, LocalDnode];
 let lastTime = Date.now() - 60_000;
-
-afterAll(async () => {
-  await cluster.close();
-  rmSync(folder, { recursive: true });
-});
 
 async function run(...statements: readonly string[]): Promise<void> {
   for (const statement of statements) await sql(first, statement);

@@ -1,24 +1,16 @@
 /** Cluster settings: each must take effect on every dnode. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { ErrorCode } from '@tdnode/common';
 import { startCluster, startDnode, waitForLog, type LocalDnode } from '@tdnode/testcluster';
-import { until, refusal, sql } from '@tdnode/testkit';
-import { afterAll, expect, test } from 'vitest';
+import { refusal, sql, temporaryFolder, until } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
 
-const target = mkdtempSync(path.join(tmpdir(), 'tdnode-backups-'));
+const target = temporaryFolder('backups');
 const backupTarget = `file://${target}`;
 const cluster = await startCluster({ settings: { numOfMnodes: 1, backupTarget, timezone: 'UTC' } });
 const { first } = cluster;
 const second = await cluster.join({ timezone: 'UTC-8', statusInterval: 10 });
 await sql(first, 'create database d');
 await sql(first, 'create table d.t (ts timestamp, v int)');
-
-afterAll(async () => {
-  await cluster.close();
-  rmSync(target, { recursive: true });
-});
 
 async function settingOf(dnode: LocalDnode, name: string) {
   return (await sql(dnode, 'show cluster settings')).find(([one]) => one === name)?.slice(1);

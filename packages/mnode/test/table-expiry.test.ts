@@ -1,11 +1,8 @@
 /** `expire_tables` and `ttl`, under a clock that the test moves. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { ErrorCode, MS_PER_DAY, TaosError, type VgId } from '@tdnode/common';
 import type { ExpiryRequest } from '@tdnode/contracts';
 import { DirectServer, copyFiles, openWithTables } from '@tdnode/testcluster';
-import { ManualClock, until, type Condition } from '@tdnode/testkit';
+import { ManualClock, temporaryFolder, until, type Condition } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 
 const HOUR_MS = 3_600_000;
@@ -113,8 +110,7 @@ test('nothing goes for a day after keep has changed, or with the option off', as
 });
 
 test('the ttl of a restored table counts from the restore', async () => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-ttl-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder('ttl');
   const { server, passDays, sweepTo } = await open('', {
     backupTarget: `file://${folder}`,
     backupWal: 0,

@@ -1,17 +1,13 @@
 /** Comments, expiry and TIMESTAMP tags across restarts, drops and backups. Their SQL is in testdata. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { SqlType } from '@tdnode/common';
 import { startDnode } from '@tdnode/testcluster';
-import { until } from '@tdnode/testkit';
-import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { temporaryFolder, until } from '@tdnode/testkit';
+import { expect, onTestFinished, test } from 'vitest';
 import { SocketClient, bindMessage } from '../../websocket/test/websocket-client.ts';
 import { COMMENTS, TAGS, expectFilled, fill, run } from './optioned-tables.ts';
 
-const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-options-'));
+const folder = temporaryFolder('options');
 const dnode = await startDnode({ backupTarget: `file://${folder}`, maxFirstStreamCompDelay: 1000 });
-afterAll(() => rmSync(folder, { recursive: true }));
 
 test('they survive drops that are undone, a crash and a restart', async () => {
   await fill(dnode, 'r');

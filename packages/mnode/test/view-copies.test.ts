@@ -1,15 +1,11 @@
 /** Views in drops and backups, through a dnode that is not the mnode leader. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { startCluster } from '@tdnode/testcluster';
-import { sql } from '@tdnode/testkit';
-import { expect, onTestFinished, test } from 'vitest';
+import { sql, temporaryFolder } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
 import { createViews, expectOwnViews } from './nested-views.ts';
 
 test('a copy of a database has views that read the copy', async () => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-views-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder('views');
   const cluster = await startCluster({ settings: { backupTarget: `file://${folder}` } });
   const dnode = await cluster.join();
   const run = async (...texts: string[]): Promise<void> => {

@@ -1,10 +1,7 @@
 /** A plant and a centre: two clusters in this process, with one clock. */
-import { mkdtempSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import type { Settings } from '@tdnode/launch';
 import { Cable, startCluster, type ClusterOptions, type LocalDnode } from '@tdnode/testcluster';
-import { FastClock, closeAfterFile, objectsOf, sql, until } from '@tdnode/testkit';
+import { FastClock, closeAfterFile, objectsOf, sql, temporaryFolder, until } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { METERS } from './meters.ts';
 import { linesOf, pipeToken, restPortOf, run, targets } from './pipe-harness.ts';
@@ -14,8 +11,7 @@ export const SMALL_VGROUPS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, ma
 
 /** The settings for backups to a new folder, which is removed after the file's last test. */
 export function withBackups(): Settings {
-  const folder = mkdtempSync(`${tmpdir()}/tdnode-pipe-backups-`);
-  closeAfterFile(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('pipe-backups');
   return { backupTarget: `file://${folder}` };
 }
 

@@ -1,17 +1,13 @@
 /** Rollups in drops and backups, through a dnode that is not the mnode leader. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { startCluster, waitForLog } from '@tdnode/testcluster';
-import { sql } from '@tdnode/testkit';
-import { expect, onTestFinished, test } from 'vitest';
+import { sql, temporaryFolder } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
 import { createRollups, expectRollupsGoOn } from './outliving-rollups.ts';
 
 const DELAYS = { maxFirstStreamCompDelay: 1000, retryStreamCompDelay: 200 };
 
 test('a copy of a database has the states of its expired rows', async () => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-rollups-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder('rollups');
   const cluster = await startCluster({ settings: { ...DELAYS, backupTarget: `file://${folder}` } });
   const dnode = await cluster.join();
   const run = async (...texts: string[]): Promise<void> => {

@@ -1,9 +1,7 @@
 /** Splits and restores copy a vnode through its engine, with the deletes that are only in its WAL. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { startDnode } from '@tdnode/testcluster';
-import { sql } from '@tdnode/testkit';
-import { expect, onTestFinished, test } from 'vitest';
+import { sql, temporaryFolder } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
 
 const LEFT = [
   ['a', 2],
@@ -13,8 +11,7 @@ const LEFT = [
 ];
 
 test('the copies have the rows that are left, and a dropped table can still be undropped', async () => {
-  const folder = mkdtempSync(`${tmpdir()}/tdnode-vnode-backups-`);
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder('vnode-backups');
   const dnode = await startDnode({ backupTarget: `file://${folder}` });
   const run = async (...statements: string[]): Promise<void> => {
     for (const text of statements) await sql(dnode, text);

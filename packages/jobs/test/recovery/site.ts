@@ -1,9 +1,8 @@
 /** A dnode with a backup target, and a second cluster on the same target. */
-import { mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, renameSync } from 'node:fs';
 import { startCluster, startDnode, type LocalCluster, type LocalDnode } from '@tdnode/testcluster';
-import { until, sql, FastClock } from '@tdnode/testkit';
-import { expect, onTestFinished } from 'vitest';
+import { FastClock, sql, temporaryFolder, until } from '@tdnode/testkit';
+import { expect } from 'vitest';
 import type { Moment } from './history.ts';
 
 /** The time of row 0, an even minute. Row n is n seconds later. */
@@ -14,7 +13,7 @@ const GAP = /cannot be restored to that time: .*(?:reach|earliest backup|lacks)/
 
 /** The servers and folders of one run. */
 export class Site {
-  readonly folder = mkdtempSync(`${tmpdir()}/tdnode-recovery-`);
+  readonly folder = temporaryFolder('recovery');
   readonly clock = new FastClock();
   /** The cluster of `main`. */
   cluster!: LocalCluster;
@@ -25,7 +24,6 @@ export class Site {
   #tag = '';
 
   async start(): Promise<void> {
-    onTestFinished(() => rmSync(this.folder, { recursive: true, force: true }));
     mkdirSync(`${this.folder}/target`);
     const backupTarget = `file://${this.folder}/target`;
     const streams = {
