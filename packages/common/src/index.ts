@@ -289,7 +289,7 @@ export {
 } from './config/load.ts';
 export type { ConfigEntry, ConfigProblem, LoadedConfig } from './config/load.ts';
 export type { Finding } from './config/table/row.ts';
-export { REST_OFFSET, splitEndPoint } from './names/end-point.ts';
+export { REST_OFFSET, restAddress, splitEndPoint } from './names/end-point.ts';
 export { exactSize, readAmount, roundedSize } from './config/units.ts';
 export {
   clusterSettingNames,

@@ -20,3 +20,9 @@ export function splitEndPoint(text: string): EndPointParts | undefined {
   const port = Number(digits);
   return port > 0 && port <= PORT_MAX ? { host, port } : undefined;
 }
+
+/** Returns the REST address of the dnode with this end point, which must have a port. */
+export function restAddress(endPoint: string): { readonly host: string; readonly port: number } {
+  const colon = endPoint.lastIndexOf(':');
+  return { host: endPoint.slice(0, colon), port: Number(endPoint.slice(colon + 1)) + REST_OFFSET };
+}

@@ -3,7 +3,7 @@
  * taos.cfg.
  */
 import { SqlClient } from '@tdnode/client';
-import { REST_OFFSET, type Clock, type TaosError } from '@tdnode/common';
+import { restAddress, type Clock, type TaosError } from '@tdnode/common';
 import { NetworkError } from '@tdnode/contracts';
 import type { ClientTls } from '@tdnode/rpc';
 
@@ -48,9 +48,8 @@ export async function connect(options: ConnectOptions): Promise<SqlClient> {
 
 /** The URL of a dnode's REST port, such as `http://hadoop1:6041` for `hadoop1:6030`. */
 export function restOrigin(endPoint: string, tls: ClientTls | undefined): string {
-  const colon = endPoint.lastIndexOf(':');
-  const port = Number(endPoint.slice(colon + 1)) + REST_OFFSET;
-  return `${tls === undefined ? 'http' : 'https'}://${endPoint.slice(0, colon)}:${port}`;
+  const { host, port } = restAddress(endPoint);
+  return `${tls === undefined ? 'http' : 'https'}://${host}:${port}`;
 }
 
 /** Formats the seconds since `startedMs` as printed after every result: `0.001604`. */

@@ -1,5 +1,5 @@
 import type { CollectedRows, CellValue } from '@tdnode/client';
-import { ErrorCode, REST_OFFSET, TaosError, type SqlType } from '@tdnode/common';
+import { ErrorCode, TaosError, restAddress, type SqlType } from '@tdnode/common';
 import { Pool } from 'undici';
 import type { Connection } from '../job.ts';
 import type { Transport } from './transport.ts';
@@ -74,12 +74,6 @@ export class RestTransport implements Transport {
       detail: `no dnode answers REST: ${String(failure)}`,
     });
   }
-}
-
-/** Returns the REST address of the dnode with this end point. */
-export function restAddress(endPoint: string): { readonly host: string; readonly port: number } {
-  const colon = endPoint.lastIndexOf(':');
-  return { host: endPoint.slice(0, colon), port: Number(endPoint.slice(colon + 1)) + REST_OFFSET };
 }
 
 /** Parses a response; throws TaosError if it is an error. */

@@ -6,9 +6,8 @@ import {
   type CollectedRows,
   type FeedMessage,
 } from '@tdnode/client';
-import { SqlType, replaceJsonNumbers } from '@tdnode/common';
+import { SqlType, replaceJsonNumbers, restAddress } from '@tdnode/common';
 import type { Connection } from '../job.ts';
-import { restAddress } from '../run/rest-transport.ts';
 
 /** The query, start position and dnodes of a subscription. */
 export interface FeedRequest {
