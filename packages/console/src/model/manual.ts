@@ -1,7 +1,8 @@
 /** The page of the manual that explains each page of the console. Pure. */
+import { MANUAL_URL } from '@tdnode/manual';
 
 /** taosd serves `docs/<path>.md` below this path, without a login. */
-export const MANUAL_INDEX = '/manual/';
+export const MANUAL_INDEX = `${MANUAL_URL}/`;
 
 /** The paths are relative to `docs`, without `.md`. */
 export const MANUAL_PAGES = {

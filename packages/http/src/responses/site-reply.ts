@@ -2,7 +2,8 @@
  * Sends the files of the console and of the manual. The content security policy forbids external
  * resources, inline scripts and framing.
  */
-import { gunzipSync } from 'node:zlib';
+import { promisify } from 'node:util';
+import { gunzip } from 'node:zlib';
 import type { SiteFile } from '@tdnode/common';
 import type { FastifyReply } from 'fastify';
 import { acceptsGzip } from '../requests/accept.ts';
@@ -28,15 +29,15 @@ const commonHeaders = {
 };
 
 /** A file with a hash of its content in its name is cached for a year. Others are fetched for every use. */
-export function sendSiteFile(
+export async function sendSiteFile(
   reply: FastifyReply,
   { type, gzip }: SiteFile,
   { isHashed }: { readonly isHashed: boolean },
-): void {
+): Promise<FastifyReply> {
   const compressed = Buffer.from(gzip, 'base64');
   reply.headers(commonHeaders).type(type);
   reply.header('Cache-Control', isHashed ? 'public, max-age=31536000, immutable' : 'no-cache');
   if (acceptsGzip(reply.request.headers['accept-encoding']))
-    reply.header('Content-Encoding', 'gzip').send(compressed);
-  else reply.send(gunzipSync(compressed));
+    return reply.header('Content-Encoding', 'gzip').send(compressed);
+  return reply.send(await promisify(gunzip)(compressed));
 }

@@ -1,12 +1,12 @@
 /** Serves the manual under `/manual`. It needs no login, since it holds nothing of the cluster. */
 import { ErrorCode, TaosError, type SiteFile } from '@tdnode/common';
+import { MANUAL_URL } from '@tdnode/manual';
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest } from 'fastify';
 import { withSubpaths } from '../requests/request-url.ts';
 import { sendSiteFile } from '../responses/site-reply.ts';
 
-const ROOT = '/manual';
-const HASHED_FILES = `${ROOT}/assets/`;
-const MISSING_PAGE = `${ROOT}/404`;
+const HASHED_FILES = `${MANUAL_URL}/assets/`;
+const MISSING_PAGE = `${MANUAL_URL}/404`;
 /** Messages name a page by its file, such as `operate/cluster.md`, so that name works too. */
 const OPTIONAL_ENDING = /(?:\/README(?:\.md)?|\.md|\/)$/u;
 
@@ -15,7 +15,7 @@ type Load = () => Promise<readonly SiteFile[]>;
 /** Returns the manual's plugin. `load` reads all its files, or none if this program has no manual. */
 export function manualRoutes(load: Load): FastifyPluginAsync {
   const currentFiles = weaklyCached(load);
-  const handler = async (request: FastifyRequest, reply: FastifyReply): Promise<void> => {
+  const handler = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> => {
     const files = await currentFiles();
     const find = (url: string): SiteFile | undefined => files.find(({ path }) => path === url);
     const file = find(request.path.replace(OPTIONAL_ENDING, '')) ?? find(MISSING_PAGE);
@@ -24,10 +24,10 @@ export function manualRoutes(load: Load): FastifyPluginAsync {
         detail: 'this installation has no manual',
       });
     if (file.path === MISSING_PAGE) reply.code(404);
-    sendSiteFile(reply, file, { isHashed: file.path.startsWith(HASHED_FILES) });
+    return sendSiteFile(reply, file, { isHashed: file.path.startsWith(HASHED_FILES) });
   };
   return async (app) => {
-    for (const url of withSubpaths(ROOT))
+    for (const url of withSubpaths(MANUAL_URL))
       app.route({ method: ['GET', 'HEAD'], url, config: { auth: 'none' }, handler });
   };
 }

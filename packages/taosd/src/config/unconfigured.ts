@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { REST_OFFSET, isMissingFile, releaseName, type Config } from '@tdnode/common';
+import { MANUAL_URL } from '@tdnode/manual';
 
 /** Whether this user may write into `folder`, or create it. */
 function isWritable(folder: string): boolean {
@@ -47,7 +48,7 @@ export function welcomeLines({ configDir, dataDir, logDir, serverPort }: Config)
     `  data     ${dataDir}`,
     `  logs     ${logDir}`,
     `  console  http://localhost:${serverPort + REST_OFFSET}  (user root; the initial password is taosdata)`,
-    `  manual   http://localhost:${serverPort + REST_OFFSET}/manual/`,
+    `  manual   http://localhost:${serverPort + REST_OFFSET}${MANUAL_URL}/`,
     '  shell    taos -h localhost',
     'For a new application, begin with: alter cluster sqlDialect 3',
     'Press Ctrl-C to stop it.',
