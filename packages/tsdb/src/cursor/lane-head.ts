@@ -20,9 +20,9 @@ export class OpenPiece {
   readonly #pool: ScratchPool;
   #scratch: BlockScratch | undefined;
   #ts: Float64Array | undefined;
-  readonly #columns: Vector[] = [];
+  #columns: Vector[] = [];
   /** Null for a column that has no codes. */
-  readonly #coded: (CodedColumn | null | undefined)[] = [];
+  #coded: (CodedColumn | null | undefined)[] = [];
   /** The decoded rows of each column. */
   readonly #decodedFrom: number[] = [];
   readonly #decodedTo: number[] = [];
@@ -106,8 +106,9 @@ export class OpenPiece {
     if (this.#scratch !== undefined) this.#pool.release(this.#scratch);
     this.#scratch = undefined;
     this.#ts = undefined;
-    this.#columns.length = 0;
-    this.#coded.length = 0;
+    // Setting an array's length is a call into V8's runtime, which a scan of small blocks would notice.
+    if (this.#columns.length > 0) this.#columns = [];
+    if (this.#coded.length > 0) this.#coded = [];
   }
 
   #memory(): BlockScratch {

@@ -97,6 +97,11 @@ export class SegmentFile implements IndexedFile, SegmentBytes, ReopenableFile {
     }
   }
 
+  isCached(position: number, length: number): boolean {
+    const inFile = Math.min(length, this.entry.info.sizeBytes - position);
+    return this.#fs.loads?.isCached({ path: this.path, position, length: inFile }) === true;
+  }
+
   #open(): FileHandle {
     this.wasRead = true;
     if (this.#handle !== undefined) return this.#handle;

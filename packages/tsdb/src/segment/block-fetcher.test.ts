@@ -1,115 +1,79 @@
-/** How much of a file is read and kept: one table's pages, the wanted columns, and no more memory than the cache allows. */
-import { CorruptionError, SqlType, f64Vector, seededRandom } from '@tdnode/common';
-import { MemoryFileSystem } from '@tdnode/testkit';
+import { Prefetcher } from '@tdnode/common';
+import { checksum } from '@tdnode/kernels';
+import { MemoryFileSystem, SlowDisk } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { ColumnScratch } from '../codec/column-scratch.ts';
+import { BlockFetcher } from './block-fetcher.ts';
 import { PageCache } from './page-cache.ts';
-import { SegmentReader } from './segment-reader.ts';
-import type { SegmentFormat } from './segment-types.ts';
-import { SegmentWriter } from './segment-writer.ts';
-import { TableRuns, allRuns } from './table-runs.ts';
 
-const ALL = { from: -Infinity, to: Infinity };
-const scratch = new ColumnScratch();
+const BLOCK_BYTES = 1024;
+const BLOCKS = 2048;
+const CRC = checksum(new Uint8Array(BLOCK_BYTES));
 
-/** A file of random doubles, which no codec makes smaller, and a count of what is read of it. */
-function segment(tables: number, rows: number, width: number, format: SegmentFormat = 2) {
-  const fs = new MemoryFileSystem();
-  const writer = new SegmentWriter(fs, '/a.seg', { comp: 1, format });
-  const random = seededRandom(7);
-  const columns = Array.from({ length: width }, (_, i) => ({ colId: 2 + i, type: SqlType.DOUBLE }));
-  const ts = Float64Array.from({ length: rows }, (_, row) => row * 1000);
-  for (let tid = 1; tid <= tables; tid++) {
-    const vectors = columns.map(() => f64Vector(ts.map(() => random.next())));
-    writer.addRows(tid, { schemaVersion: 1, columns, ts, vectors }, 0, rows);
-  }
-  writer.finish({ maxVersion: 1 });
-  const bytes = fs.readFile('/a.seg');
-  const read = { calls: 0, bytes: 0 };
-  const cache = new PageCache();
+/** A file of small blocks of zeros, which counts its reads and the questions about its cache. */
+function openFile() {
   const file = {
-    path: '/a.seg',
-    size: () => bytes.length,
-    read: (into: Uint8Array, position: number) => {
-      const part = bytes.subarray(position, position + into.length);
-      read.calls++;
-      read.bytes += part.length;
-      into.set(part);
-      return part.length;
+    path: '/segment',
+    cached: true,
+    reads: 0,
+    checks: 0,
+    size: () => BLOCKS * BLOCK_BYTES,
+    read(into: Uint8Array) {
+      file.reads++;
+      return into.fill(0).length;
+    },
+    isCached() {
+      file.checks++;
+      return file.cached;
     },
   };
-  return { read, reader: SegmentReader.over(file, cache), bytes, cache };
+  const fetcher = new BlockFetcher(file, new PageCache());
+  const scan = (): number => {
+    file.reads = 0;
+    for (let block = 0; block < BLOCKS; block++) {
+      const extent = { offset: block * BLOCK_BYTES, size: BLOCK_BYTES, crc: CRC };
+      fetcher.fetch(extent, extent, true);
+    }
+    return file.reads;
+  };
+  return { file, fetcher, scan };
 }
 
-test('opening a file reads a small root, and one table needs one page and one block', () => {
-  const { read, reader, bytes } = segment(30_000, 4, 2);
-  expect(bytes.length).toBeGreaterThan(1_000_000);
-  expect(read.bytes).toBeLessThan(bytes.length / 100);
-  Object.assign(read, { calls: 0, bytes: 0 });
-  const run = new TableRuns(reader, 17_000, ALL).next()!;
-  run.block.readColumn(1, scratch);
-  expect(run).toMatchObject({ tid: 17_000, rows: 4 });
-  expect(read.calls).toBe(2);
-  expect(read.bytes).toBeLessThan(25_000);
-});
-
-test('a scan of one column in twelve reads only that', () => {
-  const { read, reader, bytes } = segment(60, 600, 12);
-  for (const { block } of allRuns(reader)) {
-    block.expectColumns(1);
-    block.readColumn(5, scratch);
+function asColdQuery<T>(work: () => T): T {
+  const prefetcher = new Prefetcher(new SlowDisk(new MemoryFileSystem()).fs.loads, 'query');
+  prefetcher.turnCold();
+  prefetcher.enter();
+  try {
+    return work();
+  } finally {
+    prefetcher.leave();
   }
-  expect(read.bytes).toBeLessThan(bytes.length / 9);
+}
+
+test('a file that no query has found cold is read ahead without asking the system', () => {
+  const { file, scan } = openFile();
+  expect(scan()).toBeLessThan(BLOCKS / 50);
+  expect(file.checks).toBe(0);
 });
 
-test('small blocks of format 1 are read many at a time', () => {
-  const { read, reader } = segment(1000, 10, 2, 1);
-  for (const { block } of allRuns(reader)) block.readColumn(0, scratch);
-  expect(read.calls).toBeLessThan(150);
+test('after a cold query, a file is read ahead again once it is cached', () => {
+  const { file, scan } = openFile();
+  file.cached = false;
+  expect(asColdQuery(scan)).toBe(BLOCKS);
+  expect(scan()).toBe(BLOCKS);
+  expect(file.checks).toBeLessThan(BLOCKS / 30);
+
+  file.cached = true;
+  expect(scan()).toBeLessThan(BLOCKS / 25);
+  file.checks = 0;
+  expect(scan()).toBeLessThan(BLOCKS / 50);
+  expect(file.checks).toBe(0);
 });
 
-test.each([1, 2] as const)(
-  'reading all of a format %i file stays within the cache limit',
-  (format) => {
-    const { reader, cache } = segment(20_000, 4, 2, format);
-    const buffer = 64 << 10;
-    cache.limitBytes = 300_000;
-    let rows = 0;
-    for (const run of allRuns(reader)) {
-      run.block.cachedColumn(0);
-      rows += run.rows;
-      if (run.tid % 500 === 0) expect(cache.usedBytes).toBeLessThanOrEqual(300_000 + buffer);
-    }
-    expect(rows).toBe(80_000);
-    reader.close();
-    cache.limitBytes = 0;
-    expect(cache.usedBytes).toBe(buffer);
-  },
-);
-
-test('a column that is corrupted after it was verified fails when it is read again, and the others do not', () => {
-  const { reader, bytes } = segment(2, 600, 12);
-  const block = reader.page(0).block(0);
-  const read = (column: number) => (): void => {
-    reader.release();
-    block.readColumn(column, scratch);
-  };
-  read(0)();
-  bytes[2000]! ^= 1;
-  expect(read(0)).toThrow(CorruptionError);
-  expect(read(1)).not.toThrow();
-  bytes[2000]! ^= 1;
-  expect(read(0)).not.toThrow();
+test('every part of a block is verified, however many were verified before it', () => {
+  const { fetcher } = openFile();
+  const parts = 20;
+  const block = { offset: 0, size: (parts + 1) * BLOCK_BYTES };
+  const part = (i: number, crc: number) => ({ offset: i * BLOCK_BYTES, size: BLOCK_BYTES, crc });
+  for (let i = 0; i < parts; i++) fetcher.fetch(block, part(i, CRC), true);
+  expect(() => fetcher.fetch(block, part(parts, CRC + 1), true)).toThrow('wrong checksum');
 });
-
-test.each([1, 2] as const)(
-  'a format %i page that is corrupted after eviction fails when it is read again',
-  (format) => {
-    const { reader, bytes, cache } = segment(300, 600, 1, format);
-    reader.page(1);
-    cache.limitBytes = 0;
-    bytes[reader.pages[1]!.offset + 9]! ^= 1;
-    expect(() => reader.page(1)).toThrow('index has a wrong checksum');
-    expect(reader.page(0).entry.tidFirst).toBe(1);
-  },
-);

@@ -2,11 +2,12 @@
  * Reads parts of blocks (usually columns) into a read buffer of the page cache, and verifies the
  * checksum of each part that is used.
  */
-import { CorruptionError, coldPrefetcher } from '@tdnode/common';
+import { CorruptionError } from '@tdnode/common';
 import { checksum } from '@tdnode/kernels';
 import { AlignedBytes } from '../codec/aligned-bytes.ts';
 import type { ColumnLocation } from '../codec/column-decoder.ts';
 import type { PageCache, ReadBuffer } from './page-cache.ts';
+import { ReadAhead } from './read-ahead.ts';
 import type { SegmentBytes } from './segment-types.ts';
 
 /** A system call costs about as much as copying this many bytes. */
@@ -16,6 +17,8 @@ const CALL_BYTES = 8 << 10;
  * buffer.
  */
 const AHEAD_BYTES = 64 << 10;
+/** An older part is verified again if it is used again. */
+const REMEMBERED_PARTS = 8;
 
 /** A range of a file with its checksum. */
 export interface Extent {
@@ -33,18 +36,19 @@ export function isMostOf(block: Pick<Extent, 'size'>, part: Pick<Extent, 'size'>
 export class BlockFetcher {
   readonly #file: SegmentBytes;
   readonly #cache: PageCache;
+  readonly #ahead: ReadAhead;
   #buffer: ReadBuffer | undefined;
   /**
-   * The sizes, by offset, of the parts in the buffer that were verified since it was loaded. A filter
-   * and then its query often read the same columns.
+   * The last parts that were verified since the buffer was loaded, in a ring. A filter and then its
+   * query often read the same columns.
    */
-  readonly #verified = new Map<number, number>();
-
-  #isPartlyCached = false;
+  readonly #verified: Extent[] = [];
+  #verifiedCount = 0;
 
   constructor(file: SegmentBytes, cache: PageCache) {
     this.#file = file;
     this.#cache = cache;
+    this.#ahead = new ReadAhead(file);
   }
 
   /**
@@ -60,12 +64,12 @@ export class BlockFetcher {
     if (wanted.offset < buffer.from || wanted.offset + wanted.size > buffer.to)
       this.#load(buffer, wanted.offset, wanted.size);
     const at = offset - buffer.from;
-    if (this.#verified.get(offset) !== size) {
+    if (!this.#isVerified(part)) {
       if (checksum(buffer.memory.bytes.subarray(at, at + size)) !== part.crc) {
         buffer.from = buffer.to = 0;
         throw new CorruptionError(this.#file.path, block.offset, 'block has a wrong checksum');
       }
-      this.#verified.set(offset, size);
+      this.#verified[this.#verifiedCount++ % REMEMBERED_PARTS] = part;
     }
     return { source: buffer.memory, at, end: at + size };
   }
@@ -75,13 +79,22 @@ export class BlockFetcher {
     if (this.#buffer?.owner === this) this.#buffer.owner = undefined;
   }
 
+  #isVerified({ offset, size }: Extent): boolean {
+    const count = Math.min(this.#verifiedCount, REMEMBERED_PARTS);
+    for (let i = 0; i < count; i++) {
+      const known = this.#verified[i]!;
+      if (known.offset === offset && known.size === size) return true;
+    }
+    return false;
+  }
+
   #load(buffer: ReadBuffer, offset: number, size: number): void {
-    const readsAhead = this.#mayReadAhead() && offset === buffer.to && size < CALL_BYTES;
+    const readsAhead = this.#ahead.allows(offset, offset === buffer.to && size < CALL_BYTES);
     const { capacity } = buffer.memory;
     const needed = Math.max(size, AHEAD_BYTES);
     if (capacity < needed || capacity > 4 * needed) buffer.memory = new AlignedBytes(needed);
     buffer.from = buffer.to = 0;
-    this.#verified.clear();
+    this.#verifiedCount = 0;
     const { bytes } = buffer.memory;
     const got =
       (readsAhead ? this.#readAhead(bytes.subarray(0, AHEAD_BYTES), offset) : undefined) ??
@@ -90,16 +103,6 @@ export class BlockFetcher {
       throw new CorruptionError(this.#file.path, offset + got, 'file is truncated inside a block');
     buffer.from = offset;
     buffer.to = offset + got;
-  }
-
-  /**
-   * A cold query has had only its own ranges loaded, so reading beyond them would wait for the disk,
-   * also when the query is repeated. A background job has whole files loaded.
-   */
-  #mayReadAhead(): boolean {
-    const priority = coldPrefetcher()?.priority;
-    if (priority === 'query') this.#isPartlyCached = true;
-    return priority === 'background' || !this.#isPartlyCached;
   }
 
   /**

@@ -54,6 +54,8 @@ export const MAX_BLOCK_ROWS = 10_000;
 /** The bytes of one segment file, as its readers see them. */
 export interface SegmentBytes extends Pick<FileHandle, 'read' | 'size'> {
   readonly path: string;
+  /** Whether the system confirms that it has cached these bytes, as far as the file has them. */
+  isCached?(position: number, length: number): boolean;
 }
 
 /** The manifest's metadata for a finished segment. Ranges are inclusive. */
