@@ -36,6 +36,7 @@ import {
 import { appendPacked } from './packed-integers.ts';
 import { appendPlain, appendPlainInt64, plainBytes } from './plain.ts';
 import { RUN_VALUE_TYPE, appendRunDeltas } from './run-deltas.ts';
+import type { SortBackoff } from './sort-backoff.ts';
 import { appendSorted } from './sorted-strings.ts';
 import { appendDictionary, appendStrings } from './strings.ts';
 import { NO_UNIT, toDistances } from './ticks.ts';
@@ -65,6 +66,8 @@ export interface ColumnJob {
   readonly mayUseTicks?: boolean;
   /** Whether the file's format has SORTED. */
   readonly mayUseSorted?: boolean;
+  /** How sorting went for the column's earlier blocks. Without it, every block is tried. */
+  readonly backoff?: SortBackoff | undefined;
 }
 
 /** Encodes columns one at a time, reusing its scratch memory. */
@@ -276,7 +279,10 @@ export class ColumnEncoder {
     const nullCount = countStringNulls(vector, rows);
     this.measured.nullCount = nullCount;
     if (nullCount === rows) return setEncoding(out, start, Encoding.ALL_NULL);
-    if (comp > 0 && mayUseSorted && this.#appendSorted(out, vector, job, start)) return;
+    if (comp > 0 && mayUseSorted) {
+      const trySorted = (): boolean => this.#appendSorted(out, vector, job, start);
+      if (job.backoff?.attempt(vector, rows, trySorted) ?? trySorted()) return;
+    }
     if (nullCount > 0) {
       out.bytes[start + 1]! |= FLAG_NULLS;
       appendStringNulls(out, vector, rows);

@@ -23,7 +23,7 @@ import { appendPacked } from './packed-integers.ts';
  * first `TRIAL_ROWS` rows and for all.
  */
 const MIN_REPEATS = 2;
-const TRIAL_ROWS = 256;
+export const TRIAL_ROWS = 256;
 
 /** Used within one call only. */
 const work = new ColumnScratch();
@@ -42,6 +42,11 @@ export function appendStrings(out: AlignedBytes, vector: StrVector, rows: number
   return size;
 }
 
+/** Whether the first `TRIAL_ROWS` rows, which the vector must have, suggest a dictionary. */
+export function beginsWithRepeats(vector: StrVector): boolean {
+  return distinctStrings(vector, TRIAL_ROWS).count * MIN_REPEATS <= TRIAL_ROWS;
+}
+
 /**
  * Appends the dictionary form, and returns the number of its values. Returns undefined, and appends
  * nothing, if there are too many.
@@ -52,8 +57,7 @@ export function appendDictionary(
   rows: number,
 ): number | undefined {
   const texts: StrVector = { ...vector, nulls: undefined, nullCount: 0 };
-  if (rows > TRIAL_ROWS && distinctStrings(texts, TRIAL_ROWS).count * MIN_REPEATS > TRIAL_ROWS)
-    return undefined;
+  if (rows > TRIAL_ROWS && !beginsWithRepeats(texts)) return undefined;
   const { count, starts, ends, codes } = distinctStrings(texts, rows);
   if (count * MIN_REPEATS > rows) return undefined;
   const numbers = work.f64(rows);

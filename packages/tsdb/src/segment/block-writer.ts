@@ -3,6 +3,7 @@ import { crc32 } from 'node:zlib';
 import { assert, f64Vector } from '@tdnode/common';
 import type { AlignedBytes } from '../codec/aligned-bytes.ts';
 import { ColumnEncoder } from '../codec/column-encoder.ts';
+import { SortBackoff } from '../codec/sort-backoff.ts';
 import { appendRecord } from './block-records.ts';
 import type { FileAppender } from './file-appender.ts';
 import { encodeFooter, encodeHeader } from './footer.ts';
@@ -35,6 +36,8 @@ export class BlockWriter {
   readonly #comp: Compression;
   readonly #file: FileAppender;
   readonly #encoder = new ColumnEncoder();
+  /** By colId. */
+  readonly #backoffs: SortBackoff[] = [];
   readonly #layouts = new LayoutTable();
   readonly #pages: PageEntry[] = [];
 
@@ -60,9 +63,11 @@ export class BlockWriter {
     }
     const columns = block.columns.toSorted((a, b) => a.colId - b.colId);
     const mayUseSorted = hasSorted(this.#format);
-    for (const { type, vector } of columns) {
+    for (const { colId, type, vector } of columns) {
       const offset = out.size - start;
-      this.#encoder.encode(out, vector, { type, rows, comp, runs, mayUseSorted });
+      const backoff =
+        vector.kind === 'str' ? (this.#backoffs[colId] ??= new SortBackoff()) : undefined;
+      this.#encoder.encode(out, vector, { type, rows, comp, runs, mayUseSorted, backoff });
       const { measured } = this.#encoder;
       const hasStats = vector.kind === 'f64';
       appendRecord(this.page.records, { type, rows, offset, hasStats, measured });
