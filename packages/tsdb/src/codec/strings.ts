@@ -18,11 +18,9 @@ import { dictionaryVector } from './front-coding.ts';
 import { setNullCodes } from './nulls.ts';
 import { appendPacked } from './packed-integers.ts';
 
-/**
- * A dictionary is used only if each value occurs this often on average. This is checked for the
- * first `TRIAL_ROWS` rows and for all.
- */
+/** A dictionary is used only if each value occurs this often on average. */
 const MIN_REPEATS = 2;
+/** Counting the values of this many first rows rules out most columns that do not repeat. */
 export const TRIAL_ROWS = 256;
 
 /** Used within one call only. */
