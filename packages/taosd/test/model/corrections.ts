@@ -89,9 +89,13 @@ async function correct(
   const affected = isWide
     ? st.tables.filter((one) => one.owner === client.id && !one.isDropped)
     : [table];
+  // The statement finds no expired row, and a longer `keep` brings such a row back unchanged.
+  const mayBeExpired = (ts: number): boolean =>
+    (st.mayExpire || st.db.mayExpire) && model.isOld(ts);
   const matches = affected.flatMap((one) => {
-    const isCertain = isAcknowledged && st.db.isDurable && st.isUsable && one.isUsable;
-    return matchesIn(one, ({ id }) => id > after && id <= last, isCertain);
+    const isLasting = isAcknowledged && st.db.isDurable && st.isUsable && one.isUsable;
+    const isCertainAt = (ts: number): boolean => isLasting && !mayBeExpired(ts);
+    return matchesIn(one, ({ id }) => id > after && id <= last, isCertainAt);
   });
   if (result !== undefined) {
     const sure = matches.filter(
@@ -104,9 +108,13 @@ async function correct(
   return { isAcknowledged, matches };
 }
 
-function matchesIn(table: Table, holds: (row: Row) => boolean, isCertain: boolean): Match[] {
+function matchesIn(
+  table: Table,
+  holds: (row: Row) => boolean,
+  isCertainAt: (ts: number) => boolean,
+): Match[] {
   return [...table.rows].flatMap(([ts, register]) => {
     const rows = register.candidates.filter((row) => row !== undefined).filter(holds);
-    return rows.length === 0 ? [] : { ts, register, rows, isCertain };
+    return rows.length === 0 ? [] : { ts, register, rows, isCertain: isCertainAt(ts) };
   });
 }
