@@ -15,7 +15,10 @@ const MIN_KERNEL_BYTES = 1400;
 const MIN_TAIL_BYTES = 300;
 const VECTOR_BYTES = 16;
 const CRC_BYTES = 4;
-/** zlib inverts the CRC that it continues, so this one makes it begin with a remainder of 0. */
+/**
+ * zlib inverts the CRC that it is given to continue, so this value makes it begin with a remainder
+ * of 0.
+ */
 const NO_REMAINDER = 0xffff_ffff;
 
 /** The same as zlib's `crc32`. */

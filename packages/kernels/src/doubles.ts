@@ -1,7 +1,7 @@
 /**
- * Aggregates rows `[from, to)` of doubles. Those in a vector from `borrowVector` go to a kernel, and
- * others to a plain loop. Both add in the same order, so a result does not depend on where the
- * values lie.
+ * Aggregates rows `[from, to)` of doubles. Values in a vector from `borrowVector` go to a
+ * WebAssembly kernel, and others to a plain loop. Both add in the same order, so a result does not
+ * depend on which of them computed it.
  */
 import { instanceHolding, type Instance } from './instance.ts';
 
@@ -113,7 +113,7 @@ function plainRanges(
   return out;
 }
 
-/** Adds in four parts that do not wait for each other. */
+/** Keeps four independent partial sums, so that the processor can overlap the additions. */
 function plainSum(data: Float64Array, from: number, to: number): number {
   let a = 0;
   let b = 0;

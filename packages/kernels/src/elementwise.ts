@@ -15,7 +15,7 @@ export interface Target {
   readonly to: number;
 }
 
-/** The last three ignore their second operand. The numbers are those of the kernel. */
+/** `FLOOR`, `CEIL` and `ABS` ignore their second operand. The kernel uses the same numbers. */
 export const Operation = {
   ADD: 0,
   SUBTRACT: 1,
@@ -178,7 +178,10 @@ export function blend(condition: Numbers, a: Numbers, b: Numbers, target: Target
     out[i] = Math.abs(conditions[i & conditionMask]!) > 0 ? xs[i & xMask]! : ys[i & yMask]!;
 }
 
-/** Reading the buffer of a short array would move its content out of the heap, which is slow. */
+/**
+ * Fewer rows take the plain loop. `instanceHolding` reads the array's `buffer`, which for a short
+ * array would make V8 move the content out of its heap, and that is slow.
+ */
 const MIN_ROWS = 16;
 
 function instanceFor({ out, from, to }: Target): Instance | undefined {
@@ -189,7 +192,10 @@ function endOfPairs({ from, to }: Target): number {
   return to - ((to - from) & 1);
 }
 
-/** The address of an operand's first pair. `area` is the number of a staging area that it may take. */
+/**
+ * The address of an operand's first two values, which a kernel reads as one vector. A constant, or
+ * an array outside the kernels' memory, is first copied to the staging area with the number `area`.
+ */
 function addressOf({ staging }: Instance, area: number, operand: Numbers, target: Target): number {
   if (typeof operand !== 'number')
     return addressOfRows(staging, area, operand, target.from, target.to);

@@ -12,12 +12,16 @@ const PAGE_BYTES = 65_536;
 const SLACK_BYTES = 64;
 /** The size of each area for dictionaries of strings: 4,096 values of 64 bytes. */
 const DICTIONARY_BYTES = 256 * 1024;
-/** The longest message whose checksum a kernel computes, and the room for its tail or the zeros before it. */
+/**
+ * `MESSAGE_BYTES` is the longest message whose checksum a kernel computes. `TAIL_BYTES` is the size
+ * of the area that the message is folded into (`checksum.ts`), and of the zeros that precede the
+ * message.
+ */
 const MESSAGE_BYTES = 128 * 1024;
 const TAIL_BYTES = 320;
 /** The vectors that `borrowVector` can lend at a time: 4 MiB. */
 const LENT_VECTORS = 128;
-/** Expressions leave this many of them to the decoders. */
+/** `borrowSpareVector`, which expressions use, leaves this many vectors free for the decoders. */
 const RESERVED_VECTORS = 16;
 
 /** The exports of `kernels.wat`, which describes them. */
@@ -89,7 +93,8 @@ let instance: Instance | null | undefined;
 
 /**
  * Starts the instance at the first call. Returns undefined on a processor without vector
- * instructions, such as a virtual one without SSE4.1, and in a process with limited addresses.
+ * instructions, such as a virtual one without SSE4.1, and in a process whose address space is
+ * limited.
  */
 export function ownInstance(): Instance | undefined {
   if (instance === undefined) instance = instantiate();
@@ -97,8 +102,8 @@ export function ownInstance(): Instance | undefined {
 }
 
 /**
- * The instance, if a scan has started it. Expressions and filters start none, so that threads
- * without storage do not reserve its addresses.
+ * The instance, if a scan has started it. Expressions and filters never start it, so that threads
+ * without storage do not reserve address space for its memory.
  */
 export function runningInstance(): Instance | undefined {
   return instance ?? undefined;
@@ -156,7 +161,7 @@ function instantiate(): Instance | null {
   try {
     memory = new WebAssembly.Memory({ initial: pages, maximum: pages });
   } catch (error) {
-    // The system may lack the addresses without reporting a limit.
+    // The address space may be exhausted although the system reports no limit.
     if (error instanceof RangeError) return null;
     throw error;
   }

@@ -24,17 +24,23 @@ interface Strings {
 /** Only so many bytes of a literal are compared: its last with the anchor `end`, and otherwise its first. */
 export const MAX_LITERAL_BYTES = 32;
 
-/** Copying longer strings, on average, takes more time than a plain loop needs to compare their ends. */
+/**
+ * If strings are longer than this on average, an anchored search takes the plain loop, which
+ * compares only their ends. Copying them whole to the kernel would take longer.
+ */
 const MAX_ANCHORED_BYTES = 128;
 
 /** The bit in which the two cases of an ASCII letter differ. */
 const CASE_BIT = 32;
 const SMALL_A = 97;
 const SMALL_Z = 122;
-/** The mask and the byte that any byte of the text fits. */
+/** Fills the unused positions of `probe`. As both mask and compared byte, it matches any byte. */
 const ANY_BYTE = 255;
 
-/** The compared bytes and then their masks. A byte of the text fits if its `or` with the mask is the compared one. */
+/**
+ * The literal's bytes that are compared, followed by a mask for each. A byte of the text matches if
+ * `byte | mask` equals the compared byte, so the mask `CASE_BIT` ignores a letter's case.
+ */
 const probe = new Uint8Array(2 * MAX_LITERAL_BYTES);
 
 /** Marks the rows that have the literal. For a longer one than `MAX_LITERAL_BYTES`, it may also mark others. */

@@ -7,8 +7,9 @@ import { runningInstance, type Instance } from './instance.ts';
 import { MIN_STAGED_ROWS, addressOfRows } from './staging.ts';
 
 /**
- * Rows `[from, to)`, of which a test sets bit `row & 31` of `bits[row >> 5]` for those that pass and
- * clears it for the others. It may give other rows any bit.
+ * The rows `[from, to)` that a test covers. It sets bit `row & 31` of `bits[row >> 5]` for each row
+ * that passes, and clears it for each that fails. The bits of rows outside the range are
+ * unspecified.
  */
 export interface RowBits {
   readonly bits: Int32Array;

@@ -87,7 +87,9 @@ export interface QueryKernels {
   ): void;
 }
 
-/** No content outlasts the function that wrote it. */
+/**
+ * The staging areas. They are scratch memory: no function may rely on what an earlier one wrote.
+ */
 export interface Staging {
   readonly buffer: ArrayBuffer;
   /** Three areas of `CHUNK_VALUES` doubles. */

@@ -76,7 +76,10 @@ export class TidSlots {
     return copy;
   }
 
-  /** Moves to arrays that have the pages in use and this one, with as much room again on its side. */
+  /**
+   * Reallocates `#members` and `#starts` to cover the pages in use and the page `number`. They get
+   * twice the needed length, with the spare room on the side where `number` lies.
+   */
   #cover(number: number): void {
     const from = Math.max(0, this.#members.findIndex(isUsed));
     const to = this.#members.findLastIndex(isUsed) + 1;

@@ -1,7 +1,10 @@
 /**
- * Reads a numeric column with a short range as a dictionary and codes. Its packed integers are
- * distances from the minimum, so they are the codes of the numbers from there on. NULL is the value
- * after those.
+ * Reads a numeric column with a small range of values as a dictionary and codes. The column stores
+ * each value as its distance from the minimum. So the dictionary is simply all numbers from the
+ * minimum to the maximum, and the distances are the codes. NULL is one more value at the end.
+ *
+ * For example, integers from 20 to 22 have the dictionary [20, 21, 22], and the rows 20, 22, 21
+ * have the codes 0, 2, 1.
  */
 import { SqlType, f64Vector, type CodedColumn, type Vector } from '@tdnode/common';
 import { CHUNK_VALUES, ownChunk, type Scaling } from '@tdnode/kernels';
@@ -13,7 +16,7 @@ import { readCodes } from './distances.ts';
 import { bitmapBytes, setNullCodes } from './nulls.ts';
 import { RecentValues } from './recent-values.ts';
 
-/** With fewer rows for each value, working on the values would save little. */
+/** With fewer rows per dictionary value, evaluating a query once per value would save little. */
 const MIN_ROWS_PER_VALUE = 2;
 
 /** What the index knows of a column that has at least one value. */
@@ -59,12 +62,12 @@ export function readCodedNumbers(
   const nullsAt = at + COLUMN_HEADER;
   const bodyAt = hasNull ? nullsAt + bitmapBytes(rows) : nullsAt;
   const encoding = source.bytes[at];
-  // Exceptions have no integer that could be their code.
+  // A SCALED column must have no exceptions (values stored unscaled), since those have no code.
   const isScaled = encoding === Encoding.SCALED && source.words[(at >> 2) + 1] === 0;
   const isConstant = encoding === Encoding.LINEAR && source.doubles[(bodyAt >> 3) + 1] === 0;
   if (!isScaled && !isConstant && encoding !== Encoding.PACKED) return undefined;
   const first = source.doubles[bodyAt >> 3]!;
-  // Only a constant can be -0, since other values are sums with their distance.
+  // Only a constant column decodes to -0. Other values are origin + distance, and -0 + 0 is 0.
   const origin = isConstant ? first : first + 0;
   const places = isScaled ? source.bytes[at + 2]! : 0;
   const count = isConstant ? 1 : Math.round(shape.max * unscaler(places, false)) - origin + 1;
@@ -92,7 +95,7 @@ function valuesOf(range: NumberRange): Vector {
   const chunk = ownChunk();
   for (let i = 0; i < count; i++) chunk.integers[i] = i;
   chunk.toDoubles(0, count, range, data, 0);
-  // Adding 0 has turned a constant -0 into 0.
+  // The kernel computes origin + 0, which turns a constant -0 into 0, so restore the origin.
   if (by === 1 && !range.isFloat) data[0] = origin;
   data[count] = NaN;
   const values = f64Vector(data, hasNull ? 1 : 0);

@@ -30,8 +30,8 @@ export interface ColumnShape {
   readonly rows: number;
   readonly nullCount: number;
   /**
-   * The caller reads rows `[skipped, wanted)`, by default all. Others may be left undecoded. Of
-   * strings, a `wanted` of 0 reads only the NULLs.
+   * The caller reads rows `[skipped, wanted)`, by default all. Others may be left undecoded. For a
+   * string column, a `wanted` of 0 asks only which rows are NULL.
    */
   readonly skipped?: number;
   readonly wanted?: number;

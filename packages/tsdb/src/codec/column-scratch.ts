@@ -1,8 +1,10 @@
 import { CHUNK_VALUES, borrowVector, returnVector } from '@tdnode/kernels';
 
-/** Blocks of usual sizes need one allocation. */
+/**
+ * The usual minimum length of an array, so that blocks of common sizes need only one allocation.
+ */
 const USUAL_CAPACITY = 4096;
-/** V8 keeps so many doubles on its heap, which is far cheaper than a buffer. */
+/** V8 keeps an array of up to this many doubles on its heap, which is far cheaper than a buffer. */
 const SMALL_CAPACITY = 8;
 
 /**
@@ -69,13 +71,18 @@ export class ColumnScratch {
     return this.#i32High;
   }
 
-  /** At least `rows` dictionary codes, which outlast a decode of the same column. */
+  /**
+   * At least `rows` dictionary codes. Decoding the same column to plain values leaves them intact.
+   */
   codes(rows: number): Int32Array {
     if (this.#codes.length < rows) this.#codes = new Int32Array(this.#rounded(rows));
     return this.#codes;
   }
 
-  /** At least `count` + 1 offsets of a dictionary's values, which outlast a decode like its codes. */
+  /**
+   * At least `count` + 1 offsets of a dictionary's values. Like `codes`, they survive a plain
+   * decode.
+   */
   valueOffsets(count: number): Uint32Array {
     if (this.#valueOffsets.length <= count)
       this.#valueOffsets = new Uint32Array(this.#rounded(count + 1));

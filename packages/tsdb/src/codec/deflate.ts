@@ -30,8 +30,9 @@ export function deflateIfSmaller(out: AlignedBytes, start: number): void {
 }
 
 /**
- * Tries both ends of a body, to skip incompressible data cheaply. They hold different things: text
- * comes after its lengths or codes, and the high words of numbers after the low ones.
+ * Deflates a sample from each end of a body, to skip incompressible data cheaply. One sample would
+ * not do, because the ends hold different things: text comes after its lengths or codes, and the
+ * high words of numbers after the low ones.
  */
 function isPromising(body: Uint8Array): boolean {
   return shrinks(body.subarray(-TRIAL_BYTES)) || shrinks(body.subarray(0, TRIAL_BYTES));

@@ -20,7 +20,10 @@ export class Distances {
   #distance: number;
   #delta: number;
 
-  /** The rows before `skipped` are left out if later ones do not build on them. */
+  /**
+   * Decoding starts at the mini-block of row `skipped`, unless the body stores deltas, which must
+   * be added up from row 0.
+   */
   constructor(source: AlignedBytes, at: number, rows: number, skipped = 0) {
     const { origin, order, first, firstDelta, widthsAt, wordsAt } = readPackedHeader(
       source,

@@ -1,6 +1,7 @@
 /**
  * Encodes a dictionary of strings in ascending order. Each value is stored as its *prefix*, the
  * number of first bytes that it shares with the value before it, and its *suffix*, the other bytes.
+ * For example, `car`, `cart`, `cat` have the prefixes 0, 3, 2 and the suffixes `car`, `t`, `t`.
  *
  *   0  u32  bytes of this encoding
  *   4  u32  bytes of the decoded values
@@ -20,7 +21,10 @@ import type { StringSorter } from './string-sorter.ts';
 export const MAX_VALUE_BYTES = 65_535;
 
 const HEADER_BYTES = 8;
-/** A dictionary within both limits is short: it is likely to be the same in the next block. */
+/**
+ * A dictionary within both limits is *short*. The next block is likely to have the same one, so it
+ * is cached in `recent`.
+ */
 const SHORT_VALUES = 512;
 const SHORT_BYTES = 32 * 1024;
 

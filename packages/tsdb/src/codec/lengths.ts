@@ -6,7 +6,10 @@ import { align8, type AlignedBytes } from './aligned-bytes.ts';
 import { readPacked } from './distances.ts';
 import { appendPacked } from './packed-integers.ts';
 
-/** These take as many bytes as the smallest packed integers that have any bits. */
+/**
+ * Up to this many lengths are stored as u16, which takes no more bytes than the smallest packed
+ * integers with a width above 0.
+ */
 const MAX_UNPACKED = 16;
 
 /** Appends `count` lengths at a multiple of 8. */

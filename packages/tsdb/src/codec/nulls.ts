@@ -64,7 +64,10 @@ export function restoreNulls(
       values[from + lowestBit(bits)] = NaN;
 }
 
-/** As `restoreNulls`, with the code of NULL. It is a loop of its own so that each sees one type of array. */
+/**
+ * Like `restoreNulls`, but writes `nullCode`. The two do not share a loop, because V8 is faster if
+ * a loop sees only one type of array.
+ */
 export function setNullCodes(
   source: AlignedBytes,
   at: number,

@@ -7,6 +7,9 @@
  *   4  u32  literals
  *   8  the packed literals. If there are copies, three arrays (`lengths.ts`) follow, with for each
  *      copy: the literals since the last copy, how many rows back it reads, and its rows.
+ *
+ * For example, a 5, a thousand 7s and a 2 become the literals 5, 7, 2 and one copy, which follows 2
+ * literals, reads 1 row back and fills 999 rows.
  */
 import type { AlignedBytes } from './aligned-bytes.ts';
 import { bitWidth } from './bit-packing.ts';
@@ -17,7 +20,10 @@ import { appendLengths, readLengths } from './lengths.ts';
 import { appendPacked } from './packed-integers.ts';
 
 const HEADER_BYTES = 8;
-/** The shortest copy of the row before, and the shortest from further back. */
+/**
+ * The fewest rows of a copy that repeats the previous row (a run), and of one that reads from
+ * further back (a cycle).
+ */
 const MIN_RUN_ROWS = 6;
 const MIN_CYCLE_ROWS = 32;
 /** Estimates of what a copy costs, and what the three arrays take besides. */
@@ -29,7 +35,10 @@ const WORTH_COPYING = 0.75;
 const SHORT_COPY_ROWS = 32;
 
 const SLOT_BITS = 12;
-/** The factor of the rolling hash, and that of the code which leaves it. */
+/**
+ * The rolling hash multiplies by `MIXER` for each code. `LEAVING` is the factor that a code has
+ * reached when it leaves the window of `MIN_CYCLE_ROWS` codes.
+ */
 const MIXER = 0x9e3779b1 | 0;
 const LEAVING = Array.from({ length: MIN_CYCLE_ROWS }).reduce<number>(
   (power) => Math.imul(power, MIXER),
@@ -104,7 +113,8 @@ function findCopies(codes: Int32Array, rows: number): { copies: number; literals
 /** The rows of a copy from further back than one row, or 0 if it is not worthwhile. */
 function cycleRows(codes: Int32Array, rows: number, row: number, distance: number): number {
   const length = matchingRows(codes, rows, row, distance);
-  // A literal and a run take fewer bits than a distance does.
+  // If a run covers much of the match, prefer it: a literal and a run take fewer bits than a long
+  // distance.
   const runLength = 1 + matchingRows(codes, rows, row + 1, 1);
   return length >= MIN_CYCLE_ROWS && length > 2 * runLength ? length : 0;
 }
@@ -181,7 +191,8 @@ function copyRows(codes: Int32Array, from: number, distance: number, length: num
   } else if (distance === 1) {
     codes.fill(codes[first]!, from, to);
   } else {
-    // A copy may read its own rows, so each step takes the whole cycles that exist by then.
+    // The source may overlap the rows being written. So each step copies only the whole cycles that
+    // are already there, which doubles them.
     for (let row = from; row < to; row += row - first)
       codes.copyWithin(row, first, first + Math.min(row - first, to - row));
   }

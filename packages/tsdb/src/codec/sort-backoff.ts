@@ -4,9 +4,10 @@ import { TRIAL_ROWS, beginsWithRepeats } from './strings.ts';
 const MAX_SKIPPED_BLOCKS = 15;
 
 /**
- * Spares a column the sorting of its strings while that is in vain, as it is for random identifiers.
- * Sorting them takes as long as the deflating that follows. Each failure in a row doubles the
- * distance to the next attempt, so a column that is sorted about half the time loses few blocks.
+ * Skips the encoding SORTED for a column in which it keeps failing, as it does for random
+ * identifiers. A failed attempt takes as long as the deflating that follows. Consecutive failures
+ * skip 0, 1, 3, 7 and then 15 blocks, and a success resets that, so a column for which SORTED
+ * succeeds about half the time has few blocks skipped.
  */
 export class SortBackoff {
   #blocksToSkip = 0;
@@ -16,7 +17,8 @@ export class SortBackoff {
   attempt(vector: StrVector, rows: number, trySorted: () => boolean): boolean {
     // A short block fails because of its headers, which says nothing about the values.
     if (rows <= TRIAL_ROWS) return trySorted();
-    // Tables may differ in their values, and those that repeat gain most from a dictionary.
+    // A block whose values repeat is never skipped. It may belong to a table with other values than
+    // those that failed, and it gains most from a dictionary.
     if (this.#blocksToSkip > 0 && !beginsWithRepeats(vector)) {
       this.#blocksToSkip--;
       return false;

@@ -47,7 +47,8 @@ export interface SortedStrings {
 
 /**
  * Appends the body of a column that has at least one value. Returns undefined, and appends nothing,
- * if the plain form is better, which it is more often if that `mayBeDeflated`.
+ * if the plain form is better. With `mayBeDeflated` that happens more often, because the plain form
+ * could then be deflated.
  */
 export function appendSorted(
   out: AlignedBytes,
@@ -72,7 +73,8 @@ export function appendSorted(
   if (size > 1) appendRowCodes(out, sortedCodes(strings, rows), rows, size);
   const bitmap = nullCount > 0 ? bitmapBytes(rows) : 0;
   const plainBytes = bitmap + PLAIN_HEADER_BYTES + PLAIN_LENGTH_BYTES * rows + textBytes;
-  // The headers outweigh the gain in a short block, and the codes do so for random values.
+  // SORTED can still be too large: in a short block because of its headers, and for random values
+  // because of its codes.
   if (out.size - start >= (competesWithDeflate ? DEFLATED_SHARE : 1) * plainBytes) {
     out.size = start;
     return undefined;

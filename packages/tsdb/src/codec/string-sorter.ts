@@ -38,7 +38,7 @@ export class StringSorter {
       if (to - from < FEW_STRINGS) suffixBytes += this.#sortFew(from, to, depth);
       else this.#split(from, to, this.#sharedByAll(from, to, depth));
     }
-    // The column's memory is not kept alive.
+    // Drop the reference, so that the sorter does not keep the column's memory alive.
     this.#bytes = new Uint8Array(0);
     return suffixBytes <= maxSuffixBytes ? suffixBytes : undefined;
   }

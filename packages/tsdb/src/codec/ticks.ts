@@ -14,7 +14,7 @@ export const DISTANCES_AT = COLUMN_HEADER + 8;
 /** The result of `toDistances` for times that it cannot convert. */
 export const NO_UNIT = -1;
 
-/** In nanoseconds, by the number that a column stores. */
+/** The units in nanoseconds, indexed by the power of ten that the column's header stores. */
 const UNITS = Float64Array.from({ length: 10 }, (_, power) => 10 ** power);
 const TWO_32 = 2 ** 32;
 /** 52 days. Below it, the arithmetic is exact. */

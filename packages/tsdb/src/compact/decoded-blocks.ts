@@ -39,7 +39,10 @@ export class DecodedBlocks {
   }
 }
 
-/** Supertables with equal columns share blocks, and each has a list of its own. */
+/**
+ * Compares lists of columns by content, because supertables with equal columns share blocks, but
+ * each has its own list.
+ */
 function areSame(a: readonly ColumnKind[], b: readonly ColumnKind[]): boolean {
   if (a === b) return true;
   return (

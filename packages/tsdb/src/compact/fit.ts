@@ -2,9 +2,12 @@
 import type { SegmentEntry } from '../manifest/manifest.ts';
 import { tier } from './plan.ts';
 
-/** A merged file takes at most this share of the room, so that it can be rewritten on a fuller disk. */
+/**
+ * A merged file may take at most this share of `Room.bytes`, so that it can still be rewritten when
+ * the disk is fuller.
+ */
 const MERGE_SHARE = 1 / 4;
-/** Merges up to this size only have to fit. */
+/** A merged file of up to this size is exempt from `MERGE_SHARE`, and only has to fit. */
 const SMALL_MERGE_BYTES = 1024 ** 2;
 
 /** What a disk allows. */
@@ -17,7 +20,10 @@ export interface Room {
 
 /** Adjacent files of one partition, oldest first, that are to become one. */
 export interface CompactionPlan {
-  /** A `rewrite` is of use for each single file, and a `merge` only reduces their number. */
+  /**
+   * A `rewrite` is useful even if only one of the files is processed. A `merge` only reduces the
+   * number of files, so it needs at least two.
+   */
   readonly goal: 'rewrite' | 'merge';
   readonly files: readonly SegmentEntry[];
 }
@@ -47,7 +53,8 @@ function fitMerge(files: readonly SegmentEntry[], room: Room, outputOf: OutputOf
   let longest: readonly SegmentEntry[] = [];
   let smallestPair = Infinity;
   for (let end = files.length; end > longest.length; end--) {
-    // Only within a tier, or each flush would be merged into the same large file.
+    // Merge only files of similar size (a `tier`). Otherwise the small file of each flush would be
+    // merged into the same large one.
     const newestFirst = tier(files, end).toReversed();
     if (newestFirst.length < 2) continue;
     smallestPair = Math.min(smallestPair, outputOf(newestFirst[0]!) + outputOf(newestFirst[1]!));

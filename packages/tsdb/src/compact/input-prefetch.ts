@@ -69,7 +69,8 @@ export class MergeWindow {
   /** `runs` ascend by their first time. A step of the cursor returns up to `blockRows`. */
   constructor(prefetch: InputPrefetch, runs: readonly StoredRun[], blockRows: number) {
     this.#prefetch = prefetch;
-    // A step may pass deleted rows too, and looks at the run after its last one.
+    // Load twice a step's rows, because a step may also skip deleted rows, and it looks at the run
+    // after its last one.
     this.#aheadRows = 2 * blockRows;
     const byPath = new Map(runs.map((run): [string, StoredRun[]] => [pathOf(run), []]));
     for (const run of runs.toReversed()) byPath.get(pathOf(run))!.push(run);
@@ -82,7 +83,7 @@ export class MergeWindow {
       while (runs.length > 0 && runs.at(-1)!.tsLast <= time) runs.pop();
       if (runs.length === 0) continue;
       this.#prefetch.passTo(runs.at(-1)!);
-      // The current run may have only one row left.
+      // The current run does not count towards `#aheadRows`, since it may have only one row left.
       const wanted = [runs.at(-1)!];
       for (let at = runs.length - 2, rows = 0; at >= 0 && rows < this.#aheadRows; at--) {
         wanted.push(runs[at]!);

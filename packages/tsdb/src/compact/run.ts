@@ -111,7 +111,10 @@ class Merge {
     }
   }
 
-  /** Whether the current table's blocks are loaded at once. All that `#writeDirectly` accepts are. */
+  /**
+   * Whether all blocks of the current table are loaded before it is written. This must be true for
+   * every table that `#writeDirectly` accepts, because that method cannot wait for a load.
+   */
   get #isSmall(): boolean {
     return this.#runs.length === 1 || this.#rows < this.#output.sizes.shortRows;
   }
@@ -225,7 +228,8 @@ class Merge {
         const vectors = isStored.map((isThere, i) => (isThere ? block.column(i) : undefined));
         const source = { schemaVersion, columns: kinds, ts: block.ts(), vectors };
         this.#output.addRows(tid, source, 0, block.rows);
-        // Other work may reuse the block's memory at a yield.
+        // Read the last time before the yield, during which other work may reuse the block's
+        // memory.
         const writtenTo = source.ts[block.rows - 1]!;
         if (this.#rows >= STEP_ROWS) yield;
         if (window !== undefined) yield* window.loadAfter(writtenTo);

@@ -329,7 +329,7 @@ export class BatchScan {
       else
         for (let next = this.#advance(page); next !== undefined; next = this.#advance(page)) {
           yield* next;
-          // The query may have turned cold at that block.
+          // Reading that block may have missed the system's cache and made the query cold.
           if (this.#mustWaitFor(wanted)) yield undefined;
         }
       if (this.#endsStep()) yield undefined;

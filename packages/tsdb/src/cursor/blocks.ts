@@ -152,7 +152,7 @@ export class RunsBlock implements ScanBlock {
   }
 
   coded(i: number): CodedColumn | undefined {
-    // Each piece has a dictionary of its own.
+    // Rows from several pieces have no common codes, since each piece has a dictionary of its own.
     if (this.#runs.length > 1 || this.#spec.colIds[i] === TIME_COL_ID) return undefined;
     const { open, from, to } = this.#runs[0]!;
     const whole = open.coded(i);

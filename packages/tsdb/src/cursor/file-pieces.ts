@@ -99,7 +99,7 @@ export class BlockPiece implements Piece {
 
 /** Decoding a run of this many rows by itself costs less than caching its block. */
 const UNCACHED_ROWS = 256;
-/** A shorter run gains too little from codes. */
+/** A run with fewer rows is not returned as dictionary codes, because it would gain too little. */
 const MIN_CODED_ROWS = 32;
 
 /**

@@ -55,7 +55,8 @@ export class ScratchPool {
 
   release(scratch: BlockScratch): void {
     lentBytes -= scratch.bytes;
-    // The next query pays for all of a scratch, so a huge one could get a small query refused.
+    // A huge scratch is not pooled: the next query is charged for all of it, and a small query
+    // could be refused for that.
     if (this.#free.length >= MAX_POOLED || this.#freeBytes + scratch.bytes > MAX_POOLED_BYTES)
       return scratch.close();
     this.#free.push(scratch);

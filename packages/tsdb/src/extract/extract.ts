@@ -42,8 +42,9 @@ export interface ExtractSource
 }
 
 /**
- * The folder that a store would have after a flush if it held only some of its tables: its
- * segments, and then their manifest. It is produced piece by piece, and never written to disk here.
+ * A copy of a store with only some of its tables, for a split. It has the files that a store with
+ * just those tables would have after a flush: segments, and then their manifest. They are produced
+ * piece by piece for the receiver, and never written to the local disk.
  */
 export class Extract {
   /** Yields undefined where other work may run. Throws CorruptionError. */
@@ -82,8 +83,9 @@ export class Extract {
   }
 
   /**
-   * Returns the inputs of each segment, in the manifest's order. Merging is slow, so it is done only
-   * where leaving tables out would make the new store begin with it.
+   * Returns the input files of each output segment, in the manifest's order. Merging is slow, so
+   * files are merged only if leaving out tables shrinks them so much that the new store would
+   * compact them at once.
    */
   *#plan(): Generator<undefined, SegmentFile[][]> {
     const { files, isWanted, sizes, maxFileBytes } = this.#source;
@@ -92,7 +94,8 @@ export class Extract {
       const entry = yield* predictEntry(file, isWanted);
       if (entry !== undefined) inputs.set(entry, [file]);
     }
-    // These are due with or without a split. Under load they would prolong it, and its WAL with it.
+    // Partitions that are due for a compaction even without a split are not merged here. Under load
+    // that would prolong the split, and so lengthen the WAL that it has to copy.
     const due = new Set(
       planCompactions(files.manifest.segments, sizes).map(([first]) => first!.partition),
     );

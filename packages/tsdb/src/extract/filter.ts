@@ -100,7 +100,8 @@ function* filterPage(
 function canCopy(block: StoredBlock, isWanted: TableFilter): boolean {
   if (!block.isShared) return isWanted(block.tidLast);
   const { tid, byBlock, blockStart, count } = block.page.runs;
-  // A copy can extend the output's page by its own, and a page numbers its runs in 16 bits.
+  // Copying a block can add all runs of its source page to the output's page, and a page numbers
+  // its runs in 16 bits.
   if (count > PAGE_RUNS_MAX) return false;
   const own = byBlock.subarray(blockStart[block.number], blockStart[block.number + 1]);
   return own.every((run) => isWanted(tid[run]!));

@@ -11,7 +11,7 @@ import type {
 } from '../segment/segment-types.ts';
 import { SegmentWriter, type AdjacentTables, type BlockSizes } from '../segment/segment-writer.ts';
 
-/** The files of a job that may be syncing while it writes its next one. */
+/** The most files of a job that may be syncing in the background while it writes its next one. */
 const MAX_SYNCING_FILES = 3;
 
 /** The location and format of a job's output files. */

@@ -29,7 +29,7 @@ let ends = new Int32Array(0);
 export class LatestArrays {
   /** The time of each table's newest row; -Infinity if it has none. */
   readonly rowTimes = new TimesByTable();
-  /** How often a table was forgotten. A search that began at another count may be outdated. */
+  /** Counts the calls of `forget`. A search that sees it change may have read outdated rows. */
   forgotten = 0;
   readonly #columns = new Map<number, LatestColumn>();
 
@@ -79,7 +79,10 @@ export class LatestArrays {
     for (const column of this.#columns.values()) column.remove(tid);
   }
 
-  /** Follows a write. `tids[i]` is the table of the group's segment i, and run i of `copies` has it in `pool`. */
+  /**
+   * Updates the latest values after a write. A segment is one table's rows in `group`. `tids[i]` is
+   * the table of segment i, and run i of `copies` says where that segment lies in `pool`.
+   */
   append(group: PayloadGroup, tids: Uint32Array, pool: GroupPool, copies: RunList): void {
     const count = this.#extendTables(group, tids);
     if (count === 0) return;
@@ -103,7 +106,10 @@ export class LatestArrays {
     }
   }
 
-  /** Lists in `segments` those that follow the rows of a known table, and returns their number. */
+  /**
+   * Advances `rowTimes` for each known table whose new rows all come after its newest row. Lists
+   * the indexes of those segments in `segments`, and returns their number.
+   */
   #extendTables({ ts, rowFrom }: PayloadGroup, tids: Uint32Array): number {
     if (segments.length < tids.length) segments = grownInt32(segments, tids.length);
     const { slots: known, times } = this.rowTimes;
@@ -112,7 +118,8 @@ export class LatestArrays {
       const tid = tids[i]!;
       const slot = known.of(tid);
       if (slot === NO_SLOT) continue;
-      // Late rows may replace or hide any value, by rules that only a read of the table knows.
+      // A late row may replace or hide any cached value, and only a read of the table can resolve
+      // that. So forget the table, and let the next query load it again.
       if (ts[rowFrom[i]!]! <= times[slot]!) this.forget(tid);
       else {
         times[slot] = ts[rowFrom[i + 1]! - 1]!;
@@ -158,8 +165,9 @@ function keyOf(colId: number, type: SqlType): number {
 }
 
 /**
- * Lists in `slots` each table's value from the time `from` on, or without it the value of the newest
- * row, and returns their times. Sets `rowTimes` to NaN for a table whose value is not known.
+ * Writes the slot of each table's value to `slots`, and returns the values' times. With `from`,
+ * that is the newest non-NULL value at or after that time; without it, the value in the newest row.
+ * Sets `rowTimes` to NaN for a table whose value is not known.
  */
 function findValues(
   column: LatestColumn,
@@ -183,7 +191,10 @@ function findValues(
   return times;
 }
 
-/** The last row of each of the first `count` of `segments`. They are left in `groups` and `starts`. */
+/**
+ * Returns the last row of each of the first `count` entries of `segments`, as a range of one-row
+ * runs. The rows' locations also stay in the module's arrays `groups` and `starts`.
+ */
 function lastRowsOf(copies: RunList, count: number): RunRange {
   if (groups.length < count) {
     groups = grownInt32(groups, count);
@@ -206,7 +217,7 @@ function lastRowsOf(copies: RunList, count: number): RunRange {
   };
 }
 
-/** For a segment whose last row is NULL. */
+/** For a segment whose last row is NULL in the column: stores its last non-NULL value, if any. */
 function takeEarlierValue(
   {
     copies,

@@ -15,7 +15,7 @@ export const NO_VALUE = -1;
 const GROWTH = 1.25;
 const MAX_EXACT = 2n ** 53n;
 
-/** The time of something, for some tables. Other tables have NaN. */
+/** Maps tids to times. A table without an entry reads as NaN. */
 export class TimesByTable {
   readonly slots = new TidSlots();
   /** By slot. */
@@ -54,7 +54,10 @@ export class TimesByTable {
 export class LatestColumn {
   /** The time of each value; NaN for a table that has only `nullSince`. */
   readonly valueTimes = new TimesByTable();
-  /** By slot: a number, or else `nullSince`. NaN for an integer that is in `#wide`. */
+  /**
+   * By slot: the numeric value, or `nullSince` for a table without a value. NaN for an integer
+   * beyond ±2⁵³, which is in `#wide`.
+   */
   #numbers: Float64Array = new Float64Array(0);
   #wide: BigInt64Array | undefined;
   #isUnsigned = false;
@@ -69,7 +72,7 @@ export class LatestColumn {
     return this.valueTimes.byteSize + this.#numbers.byteLength + others;
   }
 
-  /** For a slot without a value: no row from this time on has one. */
+  /** For a slot without a value: the time from which all the table's rows are known to be NULL. */
   nullSince(slot: number): number {
     return this.#numbers[slot]!;
   }
@@ -125,7 +128,9 @@ export class LatestColumn {
     return { kind: 'i64', data, unsigned, nullCount: -1 };
   }
 
-  /** For a column that has become DOUBLE since it got a wide integer. */
+  /**
+   * Converts the values to doubles, for a column that became DOUBLE after `#wide` got an integer.
+   */
   #roundedValues(slots: Int32Array, rows: number): Vector {
     const valueAt = (slot: number): number => {
       if (slot === NO_VALUE) return NaN;

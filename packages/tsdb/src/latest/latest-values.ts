@@ -22,7 +22,10 @@ const STEP_READS = 16;
 
 /** The store, as far as values are loaded from it. */
 export interface LatestSource {
-  /** Whether some of a table's rows are lost. Only a cursor can tell whether that matters. */
+  /**
+   * Whether some of a table's rows are lost (a hole). Such a table is left to a cursor, which can
+   * tell whether the query needs those rows.
+   */
   hasHole(tid: number): boolean;
   /** Undefined if the row can only be found with a cursor. */
   newestRow(tid: number): NewestRow | undefined;
@@ -50,7 +53,7 @@ export class LatestValues {
     this.#source = source;
   }
 
-  /** Follows a write. Run i of `copies` is where the memtable with this pool has put segment i. */
+  /** Updates the loaded values after a write. See `LatestArrays.append` for the parameters. */
   append(group: PayloadGroup, tids: Uint32Array, pool: GroupPool, copies: RunList): void {
     if (this.#arrays === undefined) return;
     this.#arrays.append(group, tids, pool, copies);
@@ -83,7 +86,8 @@ export class LatestValues {
       if (at < tids.length) yield undefined;
     }
     if (spec.skipsNulls.includes(true)) yield* this.#searchAll(reading);
-    // Arrays that were given up meanwhile have missed writes. Their tables are left to cursors.
+    // If the arrays were evicted or cleared during a yield, they have missed writes. Empty arrays
+    // then report every table as unknown, so that the caller reads it with a cursor.
     const rows = (arrays === this.#arrays ? arrays : new LatestArrays()).read(tids, spec);
     this.#charge();
     return rows;
@@ -96,7 +100,8 @@ export class LatestValues {
       const tid = tids[at]!;
       if (this.#source.hasHole(tid)) arrays.forget(tid);
       else if (!isLoaded(arrays, columns, tid)) {
-        // Reading takes pages into the cache, for which these values should not be evicted.
+        // Reading the row may add index pages to the cache. Mark these values as used, so that they
+        // are not evicted to make room.
         this.#entry.isUsed = true;
         const newest = this.#source.newestRow(tid);
         if (newest === undefined) this.#loadByCursor(tid, { arrays, columns, tids, spec });
@@ -143,7 +148,10 @@ export class LatestValues {
     }
   }
 
-  /** Searches the rows before a table's NULLs in column `i` for a value, as far back as the query's range. */
+  /**
+   * For a table whose newest rows are NULL in column `i`, searches backwards for the last non-NULL
+   * value, as far as the start of the query's range.
+   */
   *#search({ arrays, columns, spec }: Reading, i: number, tid: number): Generator<undefined, void> {
     const column = columns[i]!;
     const { forgotten } = arrays;

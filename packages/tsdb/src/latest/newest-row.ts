@@ -130,7 +130,10 @@ class MemoryRow implements NewestRow {
   }
 }
 
-/** A range of one run takes its rows from `rowBegin` and `rowEnd`. */
+/**
+ * Serves as all three arrays of the result. Only `group` matters, because a range of one run takes
+ * its rows from `rowBegin` and `rowEnd`.
+ */
 const oneGroup = new Int32Array(1);
 
 /** Rows `[from, to)` of a memtable's group, valid until the next call. */

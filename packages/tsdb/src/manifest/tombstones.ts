@@ -81,7 +81,10 @@ export class PendingTombstones {
     return this.#ranges.get(tid) ?? NONE;
   }
 
-  /** Takes over the deleted times of a table that has none here. */
+  /**
+   * Adopts a table's deleted ranges from `from`, without copying. The table must have none here
+   * yet.
+   */
   share(tid: number, from: PendingTombstones): void {
     const ranges = from.of(tid);
     if (ranges.length === 0) return;

@@ -15,10 +15,16 @@ import { SegmentSpans } from './segment-spans.ts';
 const SEGMENT_BYTES = 16;
 /** The bytes per slot in the arrays of the tables. */
 const TABLE_BYTES = 44;
-/** A table's later chunk has room for this many times its earlier rows, up to `MAX_CHUNK_ROWS`. */
+/**
+ * Bounds the size of a table's next chunk, as multiples of the rows that the table already has in
+ * this memtable. `MAX_CHUNK_ROWS` caps the result.
+ */
 const CHUNK_GROWTH = { min: 1 / 8, max: 3 };
 const MAX_CHUNK_ROWS = 64;
-/** A table that leaves this many rows of a chunk unused gets no more spare rows. */
+/**
+ * Once a table has abandoned a chunk with this many rows unused, its later chunks have no spare
+ * rows.
+ */
 const WASTED_ROWS = 4;
 /**
  * Chains of at least this many segments cache their run list. Shorter ordered ones are walked for
@@ -64,13 +70,17 @@ interface CachedRuns {
  * Segment 0 does not exist, so 0 ends a chain. A chain is in write order. A table is ordered as
  * long as each segment starts after all earlier rows. Deletes change the chains, never the groups.
  *
- * If a table's last segment lies in a chunk (`row-memory.ts`), later rows extend it, until a reader
- * that relies on its end has sealed it. All other segments never change.
+ * If a table's last segment lies in a chunk (`row-memory.ts`), later rows extend that segment in
+ * place. A reader that needs the segment's end to stay fixed *seals* it, after which new rows begin
+ * a new segment. All other segments never change.
  */
 export class MemTable {
   readonly #memory = new RowMemory();
   readonly pool = this.#memory.pool;
-  /** A reader that outlasts one call must hold the rows. The store holds them until they are flushed. */
+  /**
+   * Counts the users of the rows' memory, which is reused when none is left. The store is one until
+   * the rows are flushed, and a reader that outlasts one call must `retain` it too.
+   */
   readonly holds = new Holds(() => this.#free());
   /** What was deleted from older sources while this memtable was active. */
   readonly tombstones = new PendingTombstones();
@@ -192,7 +202,10 @@ export class MemTable {
     return appended;
   }
 
-  /** Takes rows of a chunk for a table, and returns its last segment, which ends with them. */
+  /**
+   * Reserves `rows` rows for a table in its current chunk, or in a new one. Returns the table's
+   * last segment, which now ends with those rows.
+   */
   #addToChunk(slot: number, rows: number, tsFirst: number, chunks: ChunkSource): number {
     let last = this.#last[slot]!;
     let room = this.#room[slot]!;
@@ -215,12 +228,14 @@ export class MemTable {
     this.#room[slot] = 0;
   }
 
-  /** The size of a table's next chunk: a multiple of `rows`, which it has to take now. */
+  /**
+   * The size of a table's next chunk, in rows: a multiple of `rows`, the number being appended now.
+   */
   #chunkRows(slot: number, rows: number, { rowBytes }: ChunkSource): number {
-    // A new table may get no more rows.
+    // A new table gets no spare rows, because it may never be written again.
     if (this.#rows[slot] === 0 || this.#wasteful[slot] === 1) return rows;
-    // Tables that report together fill their chunks together. Those that end with each table's share
-    // of the memtable are full at the flush.
+    // Tables that report at the same rate fill their chunks at the same time. So size the chunk to
+    // end where the table has used its even share of the memtable: it is then full at the flush.
     const held = this.#rows[slot]!;
     const usedBytes = held * rowBytes + (this.#count[slot]! + 1) * SEGMENT_BYTES;
     const left = (this.#fullBytes / this.#tables - usedBytes) / rowBytes;
@@ -537,7 +552,9 @@ export class MemTable {
     }
   }
 
-  /** The tables' figures stay readable. */
+  /**
+   * Frees the rows and segments. The per-table arrays, such as row counts and times, stay readable.
+   */
   #free(): void {
     this.#memory.recycle();
     freeBuffers([this.#group, this.#from, this.#to, this.#next]);

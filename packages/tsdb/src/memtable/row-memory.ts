@@ -21,7 +21,7 @@ const CHUNK_GROUP_BYTES = 64 * 1024;
 /** The group of a segment that is not stored. */
 export const NO_GROUP = -1;
 
-/** The chunks for the rows of one layout. */
+/** Where the next chunk for rows of one layout (a set of columns) is taken from. */
 export interface ChunkSource {
   readonly layoutId: number;
   /** The bytes of a value in each column, and their sum. */
@@ -88,7 +88,10 @@ export class RowMemory {
     return source;
   }
 
-  /** Sets rows aside in `source.group`, which may change for that, and returns the first. */
+  /**
+   * Reserves `rows` rows in `source.group` and returns the first. If they do not fit, a new chunk
+   * group first replaces `source.group`.
+   */
   takeChunk(source: ChunkSource, rows: number): number {
     if (source.nextRow + rows > source.rows) this.#addChunkGroup(source, rows);
     const first = source.nextRow;
@@ -122,7 +125,10 @@ export class RowMemory {
     return { layoutId, widths, rowBytes, group: 0, nextRow: 0, rows: 0 };
   }
 
-  /** Sizes double, because writers may send thousands of layouts with a few rows each. */
+  /**
+   * A layout's chunk groups start small and double in size, because writers may send thousands of
+   * layouts with a few rows each.
+   */
   #addChunkGroup(source: ChunkSource, minRows: number): void {
     const fullRows = Math.floor(CHUNK_GROUP_BYTES / source.rowBytes);
     const rows = Math.max(minRows, Math.min(source.rows * 2, fullRows));

@@ -53,8 +53,9 @@ export class RunList {
   }
 
   /**
-   * Appends one row of the segment that begins at `segmentFrom`. It extends the last run if that ends
-   * with the segment's row before. A run never joins two segments, whose times need not ascend.
+   * Appends one row of the segment that begins at row `segmentFrom`. It extends the last run if
+   * that run ends with the previous row of the same segment. A run never joins two segments,
+   * because the times need not ascend from one to the next.
    */
   pushRow(group: number, row: number, segmentFrom: number): void {
     const last = this.count - 1;

@@ -1,6 +1,9 @@
 import { BufferViews } from './buffer-views.ts';
 
-/** A memtable's first slab. Later ones double its memory, so that a quiet vnode takes little. */
+/**
+ * The size of a memtable's first slab. Each later slab doubles the memtable's memory, up to
+ * `FULL_SLAB_BYTES` at a time, so that a quiet vnode takes little.
+ */
 const MIN_SLAB_BYTES = 4 * 1024;
 /** Only slabs of this size are reused. */
 const FULL_SLAB_BYTES = 1024 * 1024;

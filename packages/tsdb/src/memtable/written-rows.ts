@@ -11,7 +11,10 @@ import { grownInt32 } from './grow.ts';
 import type { RunRange } from './run-list.ts';
 
 const END = -1;
-/** V8 keeps arrays of this size on its heap, which is far cheaper. A write may have hundreds of schemas. */
+/**
+ * The initial length of the arrays. V8 keeps arrays this small on its heap, which is far cheaper
+ * than buffers. That matters because a write may have hundreds of schemas.
+ */
 const FIRST_RUNS = 16;
 
 /**

@@ -49,7 +49,9 @@ export class BackgroundSteps<Step, Result> {
     }
   }
 
-  /** Like `next`, but the thread waits for the disk. The work may be parked. */
+  /**
+   * Like `next`, but the thread waits for the disk. It may be called even while the work is parked.
+   */
   nextBlocking(): IteratorResult<Step, Result> {
     let hasEnded = true;
     try {

@@ -1,17 +1,26 @@
-/** Says which bytes hold the roots of indexes. A root's place is known only once the file's footer has been read. */
+/**
+ * Computes the byte ranges that must be loaded to open the index of a segment file. The position of
+ * the index's root is known only once the file's footer has been read.
+ */
 import { CorruptionError, isSystemError, type WantedRange } from '@tdnode/common';
 import type { SegmentEntry } from '../manifest/manifest.ts';
 import { readFooter } from '../segment/footer.ts';
 import { HEADER_BYTES } from '../segment/segment-format.ts';
 import type { SegmentBytes } from '../segment/segment-types.ts';
 
-/** The end of a file that is loaded first. It has the footer, and the root of about 80 pages. */
+/**
+ * The bytes at the end of a file that are loaded first. They have the footer, and also the root of
+ * an index with up to about 80 pages.
+ */
 const TAIL_BYTES = 8 << 10;
 
 /** A segment file whose size is known without opening it. */
 export interface ListedFile extends SegmentBytes {
   readonly entry: SegmentEntry;
-  /** Whether it has been superseded. A read would then open it again, and nothing would close it. */
+  /**
+   * Whether the file has been superseded and closed. A read would then open it again, and nothing
+   * would close it.
+   */
   readonly isReleased?: boolean;
 }
 

@@ -8,7 +8,10 @@ import { HeldRanges } from './held-ranges.ts';
 import { rootLoads } from './index-loads.ts';
 import { RangeList } from './range-list.ts';
 
-/** A round doubles while pages are read in order, up to this many. */
+/**
+ * A round is the pages that are loaded together. Its size doubles while pages are read in order, up
+ * to this many.
+ */
 const MAX_ROUND_PAGES = 32;
 
 /**

@@ -7,7 +7,7 @@ import type { IndexPage } from '../segment/index-page.ts';
 import { firstPageOf, type PagedIndex } from '../segment/segment-reader.ts';
 import { NARROW_RATIO, type StoredBlock } from '../segment/stored-block.ts';
 
-/** More than the pages of a file, and than the blocks of a page. */
+/** Upper bounds on the pages of a file and on the blocks of a page, for `positionOf`. */
 const PAGE_LIMIT = 2 ** 20;
 const BLOCK_LIMIT = 2 ** 16;
 
@@ -18,7 +18,10 @@ export interface Region {
   /** Ascending. */
   readonly tids: ArrayLike<number>;
   readonly spec: CursorSpec;
-  /** How the rows are read. Only batches can take a shared block by its statistics. */
+  /**
+   * How the rows are read. Only `batches` can use a shared block's statistics in place of its rows,
+   * and `index` reads no blocks at all.
+   */
   readonly readBy: 'cursors' | 'batches' | 'index';
   /** How many runs of each table are read. Default: all. */
   readonly runsPerTable?: number;
@@ -84,7 +87,10 @@ export class RegionSearch {
     return spec.descending ? numbers.reverse() : numbers;
   }
 
-  /** The wanted blocks of a page, in the order of reading. `trustsGuesses` leaves out the rows that are probably not read. */
+  /**
+   * The wanted blocks of a page, in the order of reading. With `trustsGuesses`, a block that the
+   * scan will probably not read, because statistics or cached columns suffice, gets no ranges.
+   */
   blocksOf(page: IndexPage, trustsGuesses: boolean): WantedBlock[] {
     const { spec, readBy } = this.#region;
     const { path } = page.context;

@@ -3,8 +3,8 @@ import { backgroundPrefetcher } from './background-steps.ts';
 import { HeldRanges } from './held-ranges.ts';
 
 /**
- * Calls `read`, which reads some files whole and in one step. Background work first waits until
- * they are cached, and evicts afterwards what that has loaded.
+ * Calls `read`, which reads some files whole and in one step. In background work, it first waits
+ * until the files are in the system's cache, and afterwards evicts the bytes that it has loaded.
  */
 export function* withLoadedFiles(
   fs: FileSystem,
@@ -25,7 +25,7 @@ function rangesOf(fs: FileSystem, listPaths: () => readonly string[]): WantedRan
   try {
     return listPaths().map((path) => ({ path, position: 0, length: sizeOf(fs, path) }));
   } catch (error) {
-    // The read meets the same error, and knows what it means.
+    // Load nothing. `read` will meet the same error, and handles it.
     if (isSystemError(error)) return [];
     throw error;
   }

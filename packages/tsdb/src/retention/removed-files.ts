@@ -18,7 +18,7 @@ export function removedFiles(options: StoreOptions, hasSizeLimit: () => boolean)
     logger,
     folder: `${dir}/${REMOVED}`,
     keepMs: KEEP_MS,
-    // These rows are past `keep` and their grace, so they go before anything else.
+    // These rows are past `keep` and its grace period, so in a shortage they are given up first.
     isSpaceNeeded: () => hasSizeLimit() || diskAccountOf(fs, dir).shortfall() > 0,
   });
 }

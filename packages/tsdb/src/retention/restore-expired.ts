@@ -1,6 +1,7 @@
 /**
  * Restores expired files. If an operator renames `removed/` to `back/`, the store adopts its
- * segments when it next opens (docs/operate/recovery.md). So it does with those of a former replica.
+ * segments when it next opens (docs/operate/recovery.md). It also adopts segments of a former
+ * replica that are put there.
  *
  * `back/` is removed last. If it exists after a crash, files that the manifest does not list are
  * moved back into it.

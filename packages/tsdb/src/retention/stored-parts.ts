@@ -22,7 +22,10 @@ export interface StoredPart extends TimeRange {
   prefetch?(): PartPrefetch;
 }
 
-/** Keeps `oldestOf` from blocking in background work that goes through the tables by ascending tid. */
+/**
+ * Loads a file's index ahead, so that `oldestOf` does not block. It is for background work that
+ * visits the tables by ascending tid.
+ */
 export interface PartPrefetch {
   /** Yields to wait for the disk. */
   load(tid: number): Generator<undefined, void>;

@@ -17,7 +17,9 @@ const CALL_BYTES = 8 << 10;
  * buffer.
  */
 const AHEAD_BYTES = 64 << 10;
-/** An older part is verified again if it is used again. */
+/**
+ * The size of the ring `#verified`. A part that has dropped out of it is verified again when used.
+ */
 const REMEMBERED_PARTS = 8;
 
 /** A range of a file with its checksum. */

@@ -2,8 +2,8 @@
 import type { FileHandle, Prefetcher } from '@tdnode/common';
 
 /**
- * At most one sync of the file runs in the background. A failed one is kept for `complete`, because
- * a later sync would report success. Sizes count the bytes that have been written.
+ * At most one sync of the file runs in the background. If it fails, `complete` throws its error,
+ * because a later sync would report success. Each `size` is the number of bytes written so far.
  */
 export class FileSyncer {
   readonly #path: string;
@@ -12,7 +12,10 @@ export class FileSyncer {
   #requestedSize = 0;
   /** The size that a background sync has covered. */
   #syncedSize = 0;
-  /** Set from the request of a background sync to its end. */
+  /**
+   * Releases the background sync's place in the load queue. It is set from the sync's request to
+   * its end, so it also shows whether one is running.
+   */
   #freeSlot: (() => void) | undefined;
   /** The calls that wake the job once no sync is running. */
   readonly #wakes: (() => void)[] = [];
@@ -36,8 +39,9 @@ export class FileSyncer {
   }
 
   /**
-   * Starts to sync a piece. A writer that is faster than the disk finds the previous sync running. Its
-   * job is then parked, or without a prefetcher, its thread is blocked.
+   * Starts a background sync of the first `size` bytes. If the previous sync is still running, the
+   * writer is faster than the disk and must wait: its job is parked or, without a prefetcher, the
+   * thread blocks in a sync.
    */
   syncPiece(size: number, prefetcher: Prefetcher | undefined): void {
     if (this.canSyncLater && !this.#isRunning) return this.request(size, prefetcher);

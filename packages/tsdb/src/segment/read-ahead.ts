@@ -8,9 +8,9 @@ const CHECKED_BYTES = 1 << 20;
 const READS_PER_CHECK = 32;
 
 /**
- * A cold query has had only its own ranges loaded, so reading beyond them would wait for the disk,
- * also when the query is repeated. After such a query, a file is therefore not read ahead until a
- * scan finds a long stretch of it cached.
+ * A cold query loads only the ranges that it needs, so it leaves the file partly cached. Reading
+ * beyond those ranges would wait for the disk, even when the query is repeated. After a cold query,
+ * a file is therefore not read ahead until a scan finds a long stretch of it cached.
  */
 export class ReadAhead {
   readonly #file: SegmentBytes;
@@ -24,7 +24,7 @@ export class ReadAhead {
   /** Called before every read of a block. `isAdjacent` says that it is small, and follows the last one. */
   allows(offset: number, isAdjacent: boolean): boolean {
     const priority = coldPrefetcher()?.priority;
-    // A background job has whole files loaded.
+    // A background job loads whole files, so reading ahead cannot make it wait.
     if (priority === 'background') return isAdjacent;
     if (priority === 'query') this.#isPartlyCached = true;
     else if (isAdjacent && this.#isPartlyCached) this.#checkIfDue(offset);

@@ -73,7 +73,10 @@ export function blockRowsFor(columns: readonly ColumnKind[], blockRows: number):
   return rowBytes > NARROW_ROW_BYTES_MAX ? Math.min(blockRows, WIDE_BLOCK_ROWS) : blockRows;
 }
 
-/** The tids of some tables, the first row of each in a source, and the end of the last one's. */
+/**
+ * Tables whose rows follow each other in a source. `keys[i]` is a table's tid, `begins[i]` its
+ * first row, and `rows` the end of the last table's rows.
+ */
 export interface AdjacentTables {
   readonly keys: readonly number[];
   readonly begins: readonly number[];
@@ -170,8 +173,9 @@ export class SegmentWriter {
   }
 
   /**
-   * Copies a block that may be shared, and returns its number. Its first run must follow at once, and
-   * each other in its table's turn.
+   * Copies a block, which may be shared by several tables, and returns its number. The caller must
+   * then call `addCopiedRun` for each of its runs: at once for the first, and for each other when
+   * that table's turn comes.
    */
   beginCopy(block: RawBlock, tidLast: number): number {
     this.#beginRun(block.tid);

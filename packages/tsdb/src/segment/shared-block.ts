@@ -155,8 +155,9 @@ export class SharedBlock {
   }
 
   /**
-   * Adds rows `[from, to)` of a source, as a new run unless they continue the last table. The source
-   * must not change before `copyPending`, so that the adjacent rows of many tables are copied at once.
+   * Adds rows `[from, to)` of a source, as a new run unless they continue the last table. Copying
+   * is deferred, so that the adjacent rows of many tables are copied at once. The source must
+   * therefore not change before `copyPending`.
    */
   append(tid: number, source: RowSource, from: number, to: number): void {
     if (source !== this.#pending || from !== this.#pendingTo) {

@@ -39,7 +39,10 @@ export const NARROW_RATIO = 4;
 const BLOCK_BITS = 16;
 /** Heap bytes of a cached vector. */
 const VECTOR_BYTES = 250;
-/** One table's rows in a shared block are too few to gain from a longer dictionary. */
+/**
+ * `cachedCoded` keeps no dictionary with more values, because one table's rows in a shared block
+ * are too few to gain from it.
+ */
 const MAX_CACHED_VALUES = 256;
 
 /** Used within one call only. */
@@ -95,7 +98,7 @@ export class StoredBlock {
   #readsMost = true;
   /** Cached vectors: the times, then the columns. */
   #decoded: (Vector | undefined)[] | undefined;
-  /** Cached results of `cachedCoded`, by column, with null for undefined. */
+  /** Cached results of `cachedCoded`, by column. Null means that it has returned undefined. */
   #coded: (CodedColumn | null | undefined)[] | undefined;
   #cached: CacheEntry | undefined;
   #wasEvicted = false;
@@ -149,7 +152,10 @@ export class StoredBlock {
     return isReadWhole ? [{ offset: this.offset, size: this.size }] : parts;
   }
 
-  /** Whether the page cache has what a read of a few of its tables needs of these columns. */
+  /**
+   * Whether a few of the block's tables can be read without the file: each of these columns, and
+   * the times, is decoded already or has a run reader in the page cache.
+   */
   hasCachedRuns(colIds: readonly number[]): boolean {
     return this.#storedColumns(colIds).every(
       (column) =>
@@ -361,7 +367,10 @@ export class StoredBlock {
     return { tid, rows, tsFirst, tsLast, isRegular, layout, bytes, records };
   }
 
-  /** The share of the block that a column takes. Its record counts, since statistics are values too. */
+  /**
+   * The share of the block's bytes that a column takes. This includes the column's record in the
+   * index, because the statistics there are derived from its values.
+   */
   shareOf(column: number): number {
     const { recordAt } = this.layout;
     const recordBytes = recordAt[column + 1]! - recordAt[column]!;

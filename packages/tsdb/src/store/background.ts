@@ -85,8 +85,8 @@ interface RunningJob {
  * job is abandoned: its files are removed, the store is unchanged, and it is retried later. No
  * other work runs while a renamed manifest waits for its folder to be synced.
  *
- * A job that waits for a load or a sync is parked. A flush goes ahead of a parked low-priority job,
- * and holds it up while it is parked itself.
+ * A job that waits for a load or a sync is parked. A parked low-priority job does not delay a
+ * flush, but a parked flush keeps the low-priority job paused.
  */
 export class Background {
   readonly #host: BackgroundHost;
@@ -290,7 +290,8 @@ export class Background {
     if (!isSystemError(error) && !(error instanceof CorruptionError)) throw error;
     const failure = this.#failures[this.#priority];
     failure.retryAt = this.#host.clock.monotonic() + RETRY_MS;
-    // The job has stopped in time, and the planner reports that it waits.
+    // A lack of room is not reported as a failure: the job has stopped before filling the disk, and
+    // the planner reports that it waits for space.
     if (error instanceof NoRoomError) return;
     failure.message = error.message;
     this.#host.logger.error('TDB', `background work failed, will retry: ${error.message}`);

@@ -58,7 +58,11 @@ export class EarlierRows {
     return this.#host.cursor(tid, spec);
   }
 
-  /** Reads timestamps only, and of files only where a memtable overlaps them. Throws like `cursor`. */
+  /**
+   * Divides a table's range into the parts that depend on memtables and those that lie only in
+   * files. It reads only timestamps, and reads files only where a memtable overlaps them. Throws
+   * like `cursor`.
+   */
   divide(tid: number, range: TimeRange): DividedRange {
     const { files, memtables } = this.#sources;
     const { duplicates, scratches } = this.#host;

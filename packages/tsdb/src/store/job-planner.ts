@@ -70,7 +70,7 @@ export class JobPlanner {
       const roomBytes = room.bytes;
       if (need <= roomBytes && !room.isPaused(file.entry, roomBytes))
         return { kind: 'ready', job: room.reserving(newJob(), [file.entry], roomBytes) };
-      // Nothing of such a file is written again.
+      // A file with an unreadable index needs no room, because its salvage writes nothing.
       if (!hasReadableIndex(file)) return { kind: 'ready', job: newJob() };
       bytes = Math.min(bytes, need);
     }

@@ -209,8 +209,8 @@ function tombstonesLeft(
 const MAX_INDEX_LOOKUPS = 10_000;
 
 /**
- * The dropped tables that may have rows in the files other than `removed`. The job's output may
- * have those that were dropped while it ran.
+ * The dropped tables that may still have rows after a job: in the files other than `removed`, or in
+ * the job's output, which may have tables that were dropped while the job ran.
  */
 function droppedLeft(
   context: JobContext,
@@ -225,7 +225,8 @@ function droppedLeft(
       others.some((file) => {
         if (!file.mayHold(tid, -Infinity, Infinity)) return false;
         if (tids.length > MAX_INDEX_LOOKUPS || !file.isIndexed) return true;
-        // An edit cannot wait for a load. The table stays listed, and a later job looks again.
+        // A manifest edit cannot wait for an index page to be loaded. So the table stays listed,
+        // and a later job looks again.
         if (context.loadsAhead && !hasPageInMemory(file, tid)) return true;
         return mayHaveRun(file, tid, ALL_TIMES);
       }),

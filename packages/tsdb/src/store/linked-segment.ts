@@ -34,9 +34,10 @@ export interface SelectedShare {
 }
 
 /**
- * A link to a segment file that a store once had, from which some rows are copied into a smaller
- * file. For those rows, `Store.openLinked` can read the copy under the original's manifest entry.
- * The generators yield where other work may run, and throw CorruptionError and I/O errors.
+ * A hard link to a segment file that has left the store, and that the undo log keeps for some of
+ * its rows. This class copies those rows into a smaller file, which `Store.openLinked` can read
+ * under the original's manifest entry. The generators yield where other work may run, and throw
+ * CorruptionError and I/O errors.
  */
 export class LinkedSegment {
   readonly #host: LinkedSegmentHost;
@@ -135,13 +136,17 @@ export class LinkedSegment {
     return ranges.length > 1 ? unite(ranges) : ranges;
   }
 
-  /** The stored columns, because the table may have changed or left the vnode since. */
+  /**
+   * The columns to copy: those stored in the file, because the table may have been altered or have
+   * left the vnode since. Undefined for a table that is not selected.
+   */
   #columnsOf(tid: number, runs: readonly StoredRun[]): readonly ColumnKind[] | undefined {
     if (!this.#selected.has(tid)) return undefined;
     const stored = storedColumns(runs);
     const current = this.#host.context.columnsOf(tid) ?? [];
     if (blockRowsFor(current, MAX_BATCH_ROWS) === MAX_BATCH_ROWS) return stored;
-    // Only the schema has the widths of strings, which keep the blocks of wide rows short.
+    // The table's rows are wide, so its blocks must be short. The writer derives that from the
+    // declared widths of strings, which only the schema has.
     const widths = new Map(current.map(({ colId, bytes }) => [colId, bytes]));
     return stored.map((column) => ({ ...column, bytes: widths.get(column.colId) ?? 0 }));
   }

@@ -82,7 +82,10 @@ const MEMORY_SHARE = 1 / 3;
  * quiet vnode.
  */
 const FLUSH_INTERVAL_MS = 10 * 60_000;
-/** The same if the disk is short and rows were deleted, since only flushed deletes free space. */
+/**
+ * Replaces `FLUSH_INTERVAL_MS` if the disk is short of space and rows were deleted, since a delete
+ * frees space only after it is flushed.
+ */
 const SHORTAGE_FLUSH_MS = 5000;
 /**
  * Tombstones slow scans down until they are flushed and compacted. So a flush is also due once
@@ -497,7 +500,8 @@ export class Store {
     this.#version = Math.max(upTo, this.#version);
     this.#frozen = { memtable: this.#active, upTo: this.#version };
     this.#flushRequiredVersion = this.#version;
-    // If the dnode's memory or the interval has ended two memtables early, so it may the next.
+    // Predict the size at which the new memtable will be flushed. If the dnode's memory limit or
+    // the flush interval has ended the last two early, it will probably end this one early too.
     const recentBytes = Math.max(this.#active.bytes, this.#lastFlushedBytes);
     this.#lastFlushedBytes = this.#active.bytes;
     this.#active = new MemTable(this.#span, Math.min(this.flushBytes, recentBytes));
@@ -554,7 +558,10 @@ export class Store {
     return this.#planner.compactions.isRequested(scope);
   }
 
-  /** Describes the space that a compaction of all files lacks, once it has done all that fits. */
+  /**
+   * Describes the disk space that a requested compaction of all files still lacks, once it has
+   * rewritten every file that fits.
+   */
   get compactionLack(): string | undefined {
     return this.#planner.compactions.lack;
   }
@@ -788,8 +795,8 @@ export class Store {
   }
 
   /**
-   * See `OldestRowsFinder.find`. Returns undefined unless the samples agree with `space`, which lags
-   * behind removals. The files are pinned until the generator ends.
+   * See `OldestRowsFinder.find`. Returns undefined if the samples might disagree with `space`,
+   * which lags behind removals of rows. The files are pinned until the generator ends.
    */
   *oldestRows(
     bytes: number,
@@ -852,8 +859,8 @@ export class Store {
   }
 
   /**
-   * Only nanoseconds gain from format 3, and only strings from format 4, so other files stay readable
-   * for earlier releases.
+   * The formats of new files. Only nanoseconds gain from format 3, and only strings from format 4,
+   * so other files keep an older format, which earlier releases can read.
    */
   get #formats(): SegmentFormats {
     const newest = this.#options.segmentFormat?.() ?? 4;

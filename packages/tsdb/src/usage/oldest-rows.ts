@@ -17,8 +17,9 @@ export class OldestRowsFinder {
   readonly #known = new WeakMap<SegmentFile, FileSamples>();
 
   /**
-   * Returns samples, oldest first, of all rows before some time. The removable ones among them have
-   * `bytes`, unless the files have less. Throws CorruptionError.
+   * Returns samples of the oldest rows, oldest first. They cover all rows before some time, which
+   * is late enough for the removable samples to add up to at least `bytes`, unless the files have
+   * less. Throws CorruptionError.
    */
   *find(
     files: FileSet,

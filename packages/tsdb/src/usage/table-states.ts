@@ -16,7 +16,10 @@ export interface TableStates {
   readonly droppedUids: ReadonlySet<number>;
   /** The database's `keep`. */
   readonly keepDays: number;
-  /** Returns the time from which rows can be judged without knowing their table. */
+  /**
+   * Returns the time from which all rows count as live, whichever table they belong to. Infinity if
+   * some tables or columns are dropped or moved.
+   */
   uniformFrom(): number;
   of(tid: number): TableState;
   /** Returns the time before which rows with this `keep` have expired. */
