@@ -36,7 +36,8 @@ export function advanceFlush(
   // With replicas, compaction pauses until the last drop of tables is flushed, so request that
   // flush.
   vnode.flushUpTo(vnode.lastDropVersion);
-  // No user waits for a purge's compaction, and the store has logged what it lacks.
+  // Only a compaction of all files fails for lack of space. No user waits for the one that follows
+  // a purge, and the store has already logged the missing space.
   const lack = scope === 'all' ? store.compactionLack : undefined;
   if (lack !== undefined)
     throw new TaosError(ErrorCode.TDB_NO_DISKSPACE, undefined, {

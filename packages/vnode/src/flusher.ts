@@ -8,7 +8,10 @@ import type { UndoLog } from './undo/undo-log.ts';
 
 /** How long `tick` does nothing after a disk error. */
 const RETRY_MS = 1000;
-/** Under a size limit, a flush is due when the WAL of unflushed rows exceeds this part of the vnode's share. */
+/**
+ * In a database with a size limit, a flush is due when the WAL of unflushed rows exceeds this
+ * fraction of the vnode's share of the limit (`sizeShare`).
+ */
 const LIMITED_WAL_SHARE = 1 / 25;
 const MIN_LIMITED_WAL_BYTES = 256 * 1024;
 
@@ -166,20 +169,25 @@ export class Flusher {
     return isForRepair || isRequested || isFull;
   }
 
-  /** Rows take several times as much space in the WAL as in segment files. */
+  /**
+   * Whether a size limit calls for a flush, because rows take several times as much space in the
+   * WAL as in segment files.
+   */
   get #hasLargeWal(): boolean {
     const { log, store, options } = this.#host;
     if (options.sizeShare === undefined) return false;
     const maxBytes = Math.max(MIN_LIMITED_WAL_BYTES, options.sizeShare * LIMITED_WAL_SHARE);
     const flushed = log.flushedPieces(store.flushedVersion);
     const unflushedBytes = flushed.reduce((rest, { bytes }) => rest - bytes, log.sizeBytes);
-    // A WAL file may hold flushed records too, which must not cause one flush after another.
+    // `unflushedBytes` includes flushed records that share a WAL file with unflushed ones. The test
+    // of the memtable keeps those from causing one flush after another.
     return unflushedBytes > maxBytes && store.memoryBytes > maxBytes / 4;
   }
 
   /**
-   * While there are rows, table changes share the memtable's budget. An early flush of new series
-   * would write one row of each, which compactions then have to join.
+   * Whether the unsaved table changes call for a flush. If the memtable has rows, they do only once
+   * both together exceed its budget. An earlier flush while tables are being created would write
+   * one row for each, which compactions then have to join.
    */
   get #hasManyChanges(): boolean {
     const { store, metaStore } = this.#host;

@@ -27,7 +27,10 @@ const FILTER_AT = 4;
 
 /** Serialized fragments, by shape. */
 const serialized = new WeakMap<object, string>();
-/** The fragment that was packed last. Its other vgroups follow, and share the result. */
+/**
+ * Caches the fragment that was packed last, because the same one is usually sent to its other
+ * vgroups next.
+ */
 let last: { readonly fragment: ShapedFragment; readonly packed: PackedFragment } | undefined;
 
 /**

@@ -43,13 +43,14 @@ interface TagChange {
 }
 
 /**
- * The latest changes of tags, in memory only. An open result has rows that were read earlier, and
- * learns from this whether their tables are still permitted.
+ * The latest changes of tags, in memory only. A grant may permit tables by a condition on their
+ * tags, and an open result may hold rows that were read before a tag changed. This history tells
+ * whether a table has stopped meeting the condition since then.
  */
 export class TagHistory {
   /** Oldest first. */
   #changes: TagChange[] = [];
-  /** All later changes are listed. */
+  /** Every change after this time is in `#changes`. */
   #completeAfterMs: number;
   readonly #vnode: { readonly meta: Meta; readonly clock: { now(): number } };
 

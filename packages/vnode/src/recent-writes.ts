@@ -1,6 +1,9 @@
 import type { PayloadGroup } from '@tdnode/common';
 
-/** As long as the mnode averages a vgroup's recent write rate. */
+/**
+ * The length of the window. It equals the time over which the mnode averages a vgroup's recent
+ * write rate.
+ */
 const PERIOD_MS = 30_000;
 
 const PAGE_BITS = 7;

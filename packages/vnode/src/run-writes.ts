@@ -41,7 +41,10 @@ const ACKNOWLEDGED_WHEN_FINAL: ReadonlySet<Change['kind']> = new Set([
   'copy',
 ]);
 
-/** The changes that senders add by themselves, and only once the cluster has this level. */
+/**
+ * Kinds of changes that a sender adds by itself, and only once the cluster has the given feature
+ * level. Receiving one therefore proves that level.
+ */
 const LEVEL_PROOFS: Partial<Record<Change['kind'], number>> = {
   once: Level.changeIds,
   guardTags: Level.tagHistories,
@@ -175,7 +178,10 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
   }
 }
 
-/** The cluster's feature level, of which a sender may know a moment before this dnode does. */
+/**
+ * The cluster's feature level, raised to any that the changes prove. A sender may learn of a new
+ * level a moment before this dnode does.
+ */
 function provenLevel({ featureLevel }: Vnode, changes: readonly Change[]): number {
   let level = featureLevel;
   for (const { kind } of changes) level = Math.max(level, LEVEL_PROOFS[kind] ?? 0);
@@ -194,8 +200,9 @@ function makeEmpty(write: VnodeWrite): readonly Change[] {
 }
 
 /**
- * Delays a write's response until it is final. The mnode, pipes and merges do not repeat what
- * is acknowledged, and only the vnode has tag values.
+ * Delays a write's response until it is final. This is for writes that nobody could restore if they
+ * were lost: the mnode, pipes and the merges of an undrop do not repeat what is acknowledged, and
+ * only the vnode stores tag values.
  */
 function awaitFinal(vnode: Vnode, write: VnodeWrite): void {
   vnode.waiting.holdUntilFinal(write);

@@ -41,7 +41,8 @@ export function checkGroup(meta: Meta, group: PayloadGroup, isToDropped = false)
     for (const schema of schemas) meta.checkWritable(schema!.uid);
     for (const uid of group.uids) {
       if (!isToDropped) meta.checkWritable(uid);
-      // Another undo has brought it back, and these rows must not replace what it has got since.
+      // These rows are meant for a dropped table, but another undo has brought the table back. They
+      // must not replace the rows that it has received since.
       else if (!meta.marks.hidden.has(uid)) throw unknownTable(uid);
     }
   }

@@ -2,10 +2,13 @@ import type { TableLoads } from '@tdnode/contracts';
 import { measureUsage } from './disk-usage.ts';
 import type { Vnode } from './vnode.ts';
 
-/** The owner of the tables that were not asked for. Each of the others is its own. */
+/** For `measureUsage`, each requested table is its own owner, and all others share this one. */
 const OTHER_TABLES = -1;
 
-/** The size of a value in files, until enough rows are flushed to tell. */
+/**
+ * The assumed bytes of a value in files. It is used until `TELLING_ROWS` rows are flushed, which is
+ * enough to measure their size.
+ */
 const USUAL_VALUE_BYTES = 4;
 const TELLING_ROWS = 100;
 

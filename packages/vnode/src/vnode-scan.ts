@@ -56,7 +56,10 @@ export class VnodeScan implements Scan, TableSets {
   readonly #vnode: Vnode;
   readonly #lastSplit: number;
   readonly #readsExpired: boolean;
-  /** By schema uid. They stay fixed, so that all tables and passes of a query agree. */
+  /**
+   * The retention cutoffs, by schema uid. Each is computed once, so that all tables and passes of a
+   * query agree.
+   */
   readonly #cutoffs = new Map<number, number>();
   /** Spares a scan of many tables the look-up in `#cutoffs`. */
   #lastUid = 0;
@@ -166,7 +169,10 @@ export class VnodeScan implements Scan, TableSets {
     return typed.from > typed.to ? [] : store.batches(tids, typed);
   }
 
-  /** Without a spread, whose results would each have a hidden class of their own. */
+  /**
+   * Lists the properties instead of spreading `spec`, because V8 would give each result of a spread
+   * a hidden class of its own.
+   */
   #typed(schema: MetaSchema, spec: ScanSpec): CursorSpec {
     const { colIds, to, descending, nullsOnly, needsRows, readsExpired = false } = spec;
     const from = readsExpired ? spec.from : Math.max(spec.from, this.#cutoff(schema.uid));
@@ -252,7 +258,7 @@ export class ListedScan extends VnodeScan {
     );
   }
 
-  /** The listed names may not be the vnode's. */
+  /** No cached orders are used, because the query may list other table names than the vnode has. */
   override keyOrders(): undefined {
     return undefined;
   }

@@ -215,7 +215,10 @@ export class Vnode {
     };
   }
 
-  /** A placeholder's flushed version may be too low, and would remove files that are still valid. */
+  /**
+   * Loads the undo log, unless the store is only a placeholder (see `openError`). A placeholder's
+   * flushed version may be too low, so loading would remove undo files that are still valid.
+   */
   #loadUndoFiles(): void {
     if (this.openError === undefined) this.undo.load();
   }
@@ -494,7 +497,8 @@ export class Vnode {
     const isSaving = this.undo.runSlice(deadline);
     const mayRewrite = mayCompact || this.isRewriting;
     if (mayRewrite && !this.isFlushing) this.undo.extract(deadline);
-    // Each compaction may leave another whole file to the undo log, so the next one waits for it.
+    // Each compaction may leave the undo log holding another whole superseded file. So no
+    // compaction starts until the undo log has extracted its rows from such files.
     const isBusy =
       this.store.runSlice(deadline, mayCompact && !this.undo.wantsExtraction()) === 'more';
     const isHealing = this.healer.runSlice(deadline);

@@ -71,7 +71,10 @@ export class ArbitratorCore {
   #leader: ReplicaId = NO_REPLICA;
   /** Ticks since the last message from the leader. */
   #silentTicks = 0;
-  /** The time until all pledges have ended; negative after that. They outlast a connection. */
+  /**
+   * The time until all pledges that the arbitrator has given have ended; negative after that. A
+   * pledge stays binding if the leader's connection breaks.
+   */
   #pledgedMs = 0;
   #messages: Message[] = [];
 

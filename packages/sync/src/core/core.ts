@@ -462,7 +462,10 @@ export class ReplicaCore {
     return leading === undefined ? -Infinity : leaseTicks(this.#state, leading);
   }
 
-  /** Whether this replica leads, and was elected only after its voters' pledges had ended. */
+  /**
+   * Whether this replica leads, and was elected only after its voters' pledges to the previous
+   * leader had ended. That is not so after a leadership transfer.
+   */
   get hasOutlastedPledges(): boolean {
     return this.#state.leading?.isByTransfer === false;
   }

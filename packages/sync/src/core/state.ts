@@ -85,7 +85,10 @@ export interface LeaderState {
    * voters ignore a live leader during a transfer.
    */
   hasSentTimeoutNow: boolean;
-  /** Whether this leader was told to campaign. Its voters have then ignored their pledges. */
+  /**
+   * Whether this leader was elected by a leadership transfer, in which voters ignore their pledges
+   * to the previous leader.
+   */
   readonly isByTransfer: boolean;
   /**
    * A change that is accepted but not yet written. It may have to wait until the in-sync set

@@ -173,7 +173,8 @@ export function tickLeader(state: CoreState, leading: LeaderState, elapsedTicks:
     return;
   }
   tickChange(state, leading);
-  // After a pause, only a new heartbeat can renew the lease, so it is due at once.
+  // Count all elapsed ticks, so that a heartbeat is due at once after a pause of the process. Only
+  // a new heartbeat can renew the lease.
   leading.heartbeatElapsed += elapsedTicks;
   if (leading.heartbeatElapsed >= state.settings.heartbeatTicks) {
     leading.heartbeatElapsed = 0;

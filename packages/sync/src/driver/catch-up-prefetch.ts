@@ -8,7 +8,10 @@ export class CatchUpPrefetch {
   readonly #log: Pick<Log, 'locateOld'>;
   readonly #services: LoadServices;
   readonly #byFollower = new Map<ReplicaId, CopyPrefetch>();
-  /** Those whose followers have reached the tail. The last old records may not be read yet. */
+  /**
+   * The prefetches of followers that have reached the log's tail. They are closed only in `pass`,
+   * because their last old records may not have been read yet.
+   */
   readonly #finished: CopyPrefetch[] = [];
 
   constructor(log: Pick<Log, 'locateOld'>, services: LoadServices) {

@@ -43,7 +43,7 @@ export function encodeFrameHead(vgId: number, message: Message): Uint8Array<Arra
   return writer.copy();
 }
 
-/** Encodes the part of a frame that follows a head which was encoded without its pledge. */
+/** Encodes a pledge, to be sent after the start of a frame that was encoded without one. */
 export function encodeFramePledge(pledge: Pledge): Uint8Array<ArrayBuffer> {
   writer.reset();
   encodePledge(writer, pledge);

@@ -13,8 +13,9 @@ interface EncodedExchange {
 }
 
 /**
- * Drives an idle replica (`core/idle.ts`). Up to their pledges, its frames are encoded once, and
- * incoming ones are recognized by their bytes.
+ * Drives an idle replica (`core/idle.ts`). Its frames differ only in their trailing pledges, so the
+ * bytes before the pledge are encoded once, and incoming frames are recognized by comparing those
+ * bytes.
  */
 export class IdleDriver {
   readonly #core: IdleCore;

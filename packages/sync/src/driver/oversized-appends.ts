@@ -8,9 +8,10 @@ import { sizeOf } from '../transport/wire-message.ts';
 const RESEND_MS = 10_000;
 
 /**
- * Limits how often a record above `MAX_FRAME_BYTES` is sent. Releases up to 0.6.0 could log one in the
- * mnode's WAL. It takes the bulk lane, so heartbeats overtake it, and each of their responses makes
- * the leader take it for lost. Reading it again every time would leave no time to send it.
+ * Limits how often a record above `MAX_FRAME_BYTES` is sent. Releases up to 0.6.0 could log one in
+ * the mnode's WAL. Such a record takes the bulk lane, so heartbeats overtake it, and each response
+ * to a heartbeat makes the leader believe that the record was lost. Reading it again every time
+ * would leave no time to send it.
  */
 export class OversizedAppends {
   readonly #clock: Pick<Clock, 'monotonic'>;

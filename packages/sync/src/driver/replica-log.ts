@@ -39,7 +39,9 @@ export class ReplicaLog implements LogView {
    */
   #sealedTo: number | undefined;
   base: SnapshotMeta;
-  /** If there is none, reads for followers wait for the disk. */
+  /**
+   * Loads old records ahead of lagging followers. If undefined, reading those blocks the thread.
+   */
   catchUp: CatchUpPrefetch | undefined;
 
   constructor(log: Log, base: SnapshotMeta) {

@@ -84,7 +84,7 @@ export class Replica {
   /** Pending inputs, each with its frame, if it is a message. */
   #queue: (readonly [Input, (ReplicaFrame | undefined)?])[] = [];
   #isStepping = false;
-  /** Whether a load has ended for which an append or a transfer waits. */
+  /** Whether data that an append or a snapshot transfer waits for has been loaded from the disk. */
   #hasLoaded = false;
   #refused: Refusal | undefined;
   #failure: unknown;
@@ -141,7 +141,10 @@ export class Replica {
     this.#onConfigChanged();
   }
 
-  /** Readers go on in `persist`, after which the owner sends their frames and sees their errors. */
+  /**
+   * Lets appends and snapshot transfers load files in the background. After a load they resume in
+   * `persist`, because the owner then sends their frames and sees their errors.
+   */
   #loadServices(): LoadServices | undefined {
     const { fs, onSynced } = this.#services;
     if (fs.loads === undefined || onSynced === undefined) return undefined;
@@ -290,9 +293,9 @@ export class Replica {
   }
 
   /**
-   * Whether this replica leads, and had no successor at a monotonic time, by default now. A read
-   * that has waited needs that only for its arrival, so it is served even if responses take longer
-   * than any lease lasts.
+   * Whether this replica leads, and its lease shows that no other leader had been elected at the
+   * monotonic `time`, by default now. A read that has waited passes the time of its arrival, so it
+   * is served even if the responses to heartbeats take longer than any lease lasts.
    */
   hasLease(time?: number): boolean {
     if (this.#role !== 'master') return false;
@@ -308,8 +311,8 @@ export class Replica {
   }
 
   /**
-   * On a leader, the one before it, if every `leaseMs` that it has had is known to have passed. That
-   * is not known after a transfer, or after a term in which another may have led.
+   * On a leader, the previous leader, if every lease that it held is known to have ended. That is
+   * not known after a leadership transfer, or after a term in which a third replica may have led.
    */
   get predecessor(): Predecessor | undefined {
     if (!this.#core.hasOutlastedPledges) return undefined;
@@ -572,7 +575,10 @@ export class Replica {
     return this.#pause.isWanted;
   }
 
-  /** To be repeated while new rows should wait at the leader. Returns whether a frame was sent. */
+  /**
+   * Asks the leader to hold back new rows. A pause is short, so the caller repeats this for as long
+   * as it needs one. Returns whether a frame was sent.
+   */
   askForPause(): boolean {
     if (this.#role !== 'slave' && this.#role !== 'syncing') return false;
     const frame = this.#pause.request();
@@ -600,7 +606,9 @@ export class Replica {
     return this.#log.log.syncedVersion;
   }
 
-  /** The oldest version that Raft can send, which needs the term and the config before it. */
+  /**
+   * The oldest version that Raft can send. To send one, it must know the preceding term and config.
+   */
   get firstVersion(): number {
     return this.#log.firstVersion;
   }

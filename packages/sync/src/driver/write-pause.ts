@@ -1,10 +1,15 @@
 import { ByteWriter, type Clock } from '@tdnode/common';
 import { KIND_OFFSET } from './frames.ts';
 
-/** In the range of snapshot frames, in which earlier releases ignore the kinds that they do not know. */
+/**
+ * The kind of a pause frame. It lies in the range of snapshot frames, because earlier releases
+ * ignore unknown kinds in that range.
+ */
 const PAUSE_KIND = 72;
 
-/** A request is repeated well before it ends, so a lost frame leaves no gap. */
+/**
+ * A request is repeated well before its pause ends, so one lost frame does not interrupt the pause.
+ */
 const REPEAT_MS = 150;
 const PAUSE_MS = 500;
 

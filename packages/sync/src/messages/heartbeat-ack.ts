@@ -27,7 +27,7 @@ export interface HeartbeatAck extends Envelope {
    * padding, which older releases ignore, so it needs no feature level.
    */
   readonly isFull?: true;
-  /** What the sender gives. */
+  /** The pledge that the sender gives to the leader. */
   readonly pledge?: Pledge | undefined;
 }
 

@@ -19,7 +19,7 @@ export interface Heartbeat extends Envelope {
    * the leader can detect a lost append.
    */
   readonly sentVersion: number;
-  /** What the leader asks for. */
+  /** The pledge that the leader asks the receiver to give. */
   readonly pledge?: Pledge | undefined;
 }
 

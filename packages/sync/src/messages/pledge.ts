@@ -2,8 +2,9 @@ import type { ByteReader, ByteWriter } from '@tdnode/common';
 
 /**
  * A voter's pledge not to elect another leader for some time, on which the leader's lease rests
- * (`core/lease.ts`). A heartbeat asks for it, and the response gives it. It follows the message's
- * padding, which is where releases up to 0.4.0 stop reading, so it needs no feature level.
+ * (`core/lease.ts`). A heartbeat asks for a pledge, and the response gives it. The pledge is
+ * encoded after the message's padding, where releases up to 0.4.0 stop reading, so it needs no
+ * feature level.
  */
 export interface Pledge {
   /** When the heartbeat was sent, in the leader's ticks. The response echoes it. */

@@ -1,7 +1,10 @@
 import { CopyPrefetch, type LoadQueue } from '@tdnode/common';
 import type { SnapshotSource } from '../driver/state-machine.ts';
 
-/** Later files are loaded once they begin within this distance of the reader, up to so many. */
+/**
+ * The following files are loaded once they begin within `AHEAD_BYTES` of the reader's position, but
+ * at most `AHEAD_FILES` of them.
+ */
 const AHEAD_BYTES = 4 * 1024 * 1024;
 const AHEAD_FILES = 8;
 
@@ -43,7 +46,9 @@ export class SnapshotPrefetch {
     this.#prefetch.close();
   }
 
-  /** Without this, each small file would take a round trip to the disk. */
+  /**
+   * Starts to load the next files. Otherwise each small file would take a round trip to the disk.
+   */
   #expectFilesAfter(file: number, unreadBytes: number): void {
     const { files } = this.#snapshot;
     const end = Math.min(files.length, file + 1 + AHEAD_FILES);

@@ -355,7 +355,7 @@ export class SnapshotTransfer {
     }
     this.#stopReceiving();
     this.#withStaging(from, () => {
-      // A replica that has files replaces them.
+      // A replica that already has files replaces them, so its space is reserved as a rewrite.
       const work: DiskWork = machine.filesVersion === 0 ? 'copy' : 'rewrite';
       const stagingOptions = {
         work,

@@ -111,7 +111,8 @@ export class FileTarget {
     const corrupt = this.#staging.check(CHECKED_BYTES, this.#prefetch);
     for (const name of corrupt) this.#onCorrupt?.(name);
     if (corrupt.length > 0) this.#requestNext();
-    // A file may still fail verification, and must then be requested.
+    // Keep the transfer alive: a reused file may still fail verification, and must then be
+    // requested.
     if (this.#staging.next === undefined && this.#staging.isChecking) this.keepSenderWaiting();
   }
 

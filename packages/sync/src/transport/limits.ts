@@ -62,15 +62,18 @@ export const MAX_SOCKETS = 2048;
 export const SHARE_OF_FILES = 1 / 8;
 
 /**
- * A connection between threads is avoided after this share of `silenceMs`: 750 ms by default, which
- * is over two of its heartbeats, and less than an election timeout.
+ * A connection between threads is avoided once it has been silent for this share of `silenceMs`:
+ * 750 ms by default, which is over two of its heartbeats, and less than an election timeout.
  */
 export const RESPONSIVE_SHARE = 5 / 8;
-/** It is closed after this multiple of `silenceMs`, since that fails the requests in flight. */
+/**
+ * A silent connection between threads is closed only after this multiple of `silenceMs`, because
+ * closing fails the requests in flight.
+ */
 export const PATIENCE_FACTOR = 8;
-/** It is also closed when it has not been used for this long. */
+/** A connection between threads is also closed when it has not been used for this long. */
 export const UNUSED_LINK_MS = 60_000;
-/** The longest pause between its dials. */
+/** The longest pause between two attempts to open a connection between threads. */
 export const LINK_RETRY_MAX_MS = 10_000;
 
 /** The transport's intervals and timeouts. Tests may shorten them together. */

@@ -85,7 +85,10 @@ export function readPreamble(
   socket.once('close', () => clearTimeout(timer));
 }
 
-/** Tells the dialler that the thread has the socket, so that no byte can reach another. */
+/**
+ * Tells the dialler that the requested thread has the socket. The dialler sends nothing more until
+ * then, so the main thread cannot consume bytes that are meant for that thread.
+ */
 export function acceptPreamble(socket: Socket): void {
   socket.write(Uint8Array.of(MARK));
 }

@@ -19,7 +19,10 @@ const FAILURES_TO_WARN = 8;
 
 /** The threads of a dnode that take connections. */
 export interface ThreadOffer {
-  /** Valid until the replication connection that brought it breaks. */
+  /**
+   * The secret that a dialler puts in its `Preamble`. It is valid until the replication connection
+   * that delivered this offer breaks.
+   */
   readonly ticket: Uint8Array;
   /** How many there are of each kind. */
   readonly threads: Readonly<Record<LinkThread['kind'], number>>;
@@ -81,8 +84,9 @@ interface Route<H> {
  * (docs/internals/protocols/transport.md). They are shortcuts for what the main thread's `Transport`
  * could also carry: a caller that gets no link uses that instead.
  *
- * Only that transport decides whether a dnode is reachable. A link here ends with it, and its own
- * silence means only that a thread is busy, so it is first avoided, and closed much later.
+ * Only the `Transport` decides whether a dnode is reachable, and a link is closed when the
+ * transport loses its dnode. Silence on a link means only that a thread is busy, so a silent link
+ * is first avoided, and closed much later.
  */
 export class ThreadLinks<H extends LinkHandler> {
   readonly #options: ThreadLinksOptions<H>;
@@ -211,7 +215,10 @@ export class ThreadLinks<H extends LinkHandler> {
     return this.#routes.get(route.dnodeId)?.[route.thread.index] === route;
   }
 
-  /** The main thread carries the traffic meanwhile, so the next dial is in no hurry. */
+  /**
+   * Schedules the next dial, with backoff. A long pause is acceptable, because the main thread
+   * carries the traffic meanwhile.
+   */
   #markDown(route: Route<H>, reason: string): void {
     const { logger } = this.#options;
     const backoff = { firstMs: this.#settings!.timing.dialPauseMs, maxMs: LINK_RETRY_MAX_MS };

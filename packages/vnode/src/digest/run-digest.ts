@@ -131,7 +131,7 @@ export class DigestScan {
   #prefetch(tids: readonly number[], specs: ReadonlyMap<number, CursorSpec>): TablePrefetch[] {
     const { tables, store } = this.#view;
     const used = new Set(tids.map((tid) => specs.get(tables.schema(tid))!));
-    // The widest schema's columns make each block count as read whole.
+    // Prefetch with the columns of the widest schema, so that each block counts as read whole.
     const widest = [...used].reduce((a, b) => (b.colIds.length > a.colIds.length ? b : a));
     const prefetch = store.prefetch(Uint32Array.from(tids), widest, 'all');
     return prefetch === undefined ? [] : [prefetch];

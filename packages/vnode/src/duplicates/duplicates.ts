@@ -82,7 +82,8 @@ export class Duplicates {
       try {
         return this.#rewrite(submit, this.#compare(submit, wanted));
       } catch (error) {
-        // Points must not be refused for a damaged file. They are then stored by the store's policy.
+        // A write of schemaless points must not be refused because of a damaged file. Its
+        // duplicates are then resolved by the store's own policy.
         if (wanted === 'completed' && isUnreadable(error)) {
           this.#unchecked += lateRows;
           return submit;
@@ -100,7 +101,10 @@ export class Duplicates {
     return submit;
   }
 
-  /** Rewrites a step of an `update`, which replaces whole rows but cannot name the dropped columns. */
+  /**
+   * Handles a step of an `update`. Such a step replaces whole rows, but cannot name the kept
+   * (dropped, but restorable) columns. This rewrites it to carry over their stored values.
+   */
   carryKeptColumns(write: VnodeWrite, mark: SubmitMark): void {
     const { meta } = this.#vnode;
     if (mark.mode !== 'replace' || !meta.hasKeptColumns) return;

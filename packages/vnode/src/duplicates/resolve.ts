@@ -23,8 +23,9 @@ import {
 import type { SentGroup } from './sent-group.ts';
 
 /**
- * A store's policies, and two more. `named`: the columns that a row names replace the stored ones.
- * `completed`: a row's values replace only the stored NULLs.
+ * How a row with a stored timestamp is resolved: by one of the store's policies, or in two further
+ * ways. `named`: the columns that the row names replace the stored ones. `completed`: the row's
+ * values replace only the stored NULLs.
  */
 export type Outcome = DuplicatePolicy | 'named' | 'completed';
 
@@ -74,7 +75,10 @@ function onlyFresh(
   return { payload: writer.view(), mode: 'insert' };
 }
 
-/** A duplicate counts as discarded if it has no value that its stored row lacks. */
+/**
+ * Resolves the outcome `completed`. A duplicate counts as discarded if it has no value that its
+ * stored row lacks.
+ */
 function complete(comparison: Comparison): Resolution {
   const { groups, store } = comparison;
   let discarded = 0;
@@ -93,7 +97,8 @@ function complete(comparison: Comparison): Resolution {
   });
   if (completing > 0)
     return { discarded, rewritten: { payload: combine(comparison), mode: 'replace' } };
-  // Stored copies of a point that is sent again and again would slow each later search for it.
+  // Leave the duplicates out of the submit. Otherwise a point that is sent again and again would be
+  // stored each time, and its copies would slow every later search for it.
   return discarded === 0 ? { discarded } : { discarded, rewritten: onlyFresh(groups, parts) };
 }
 

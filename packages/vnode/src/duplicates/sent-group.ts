@@ -13,7 +13,10 @@ import { storedColumnsOf, type MetaSchema } from '../meta/meta.ts';
 
 /** One group of a submit, whose rows can be looked up in the store and written anew. */
 export class SentGroup {
-  /** The stored columns after the timestamp, including the kept ones, and those of them that the group has. */
+  /**
+   * `allColumns` are the stored columns after the timestamp, including dropped ones that can be
+   * restored. `namedColumns` are those among them that the group has.
+   */
   readonly allColumns: readonly Column[];
   readonly namedColumns: readonly Column[];
   readonly #group: SubmitGroup;

@@ -15,7 +15,10 @@ export interface DelayedWritesHost {
   readonly clock: Pick<Clock, 'monotonic'>;
   readonly ledger: MemoryLedger;
   readonly memory: EngineMemory<Vnode>;
-  /** Whether space is being freed on the disk of a replica, which its writes should wait for. */
+  /**
+   * Whether the vnode's writes should wait because space is being freed on the disk of one of its
+   * replicas.
+   */
   awaitsSpace(vnode: Vnode): boolean;
   /** Whether the vnode's disk has room for `bytes` and their flush. If so, they are counted. */
   admit(vnode: Vnode, bytes: number): boolean;
@@ -138,7 +141,10 @@ export class DelayedWrites {
     return this.#canAwaitSpace(this.#queues.get(vnode.config.vgId)?.[0]?.deadline ?? Infinity);
   }
 
-  /** A write that can wait no longer tries the space that there is. */
+  /**
+   * Whether a write may go on waiting for disk space. It may not after `MAX_SPACE_WAIT_MS`, or if
+   * too many bytes are queued; it is then tried with the space that there is.
+   */
   #canAwaitSpace(deadline: number): boolean {
     const { memory, clock } = this.#host;
     return memory.mayQueue && clock.monotonic() < deadline - (MAX_DELAY_MS - MAX_SPACE_WAIT_MS);

@@ -48,8 +48,9 @@ export class EngineLinks implements FrameShortcut {
   }
 
   /**
-   * Removes the frames that have arrived, and returns them as messages for the engine. They must
-   * precede a `peerLost`, because a later frame from that dnode would count as a sign of life.
+   * Removes the frames that have arrived, and returns them as messages for the engine. The engine
+   * must get them before any `peerLost`, because a frame after that would make the lost dnode look
+   * alive again.
    */
   take(): ToEngine[] {
     return this.#incoming.isEmpty ? [] : [{ kind: 'frames', runs: this.#incoming.take() }];

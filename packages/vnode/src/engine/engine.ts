@@ -160,7 +160,10 @@ export class Engine {
   readonly #background = new BackgroundScheduler<Vnode>();
   /** The vnodes that have background work, are parked, or wait for permission to compact. */
   readonly #working = new Set<Vnode>();
-  /** Whether none of those got a slice last time, since all are parked or queued behind parked ones. */
+  /**
+   * Whether no vnode in `#working` got a slice last time, because each was parked (waiting for the
+   * disk) or queued behind parked ones.
+   */
   #isBackgroundParked = false;
   readonly #syncs: SyncTimer;
   readonly #delayed: DelayedWrites;

@@ -120,7 +120,8 @@ export class FeedWaits {
  */
 function awaitedVersion({ from, history }: FeedRequest, { replica, proofs }: Vnode): number {
   if (from === OLDEST_OFFSET || from > replica.lastVersion + 1) return 0;
-  // A read that need not wait checks the history itself, and can load the record for that.
+  // A read whose records are already final need not wait. It checks `history` itself, and can load
+  // the record for that without blocking.
   if (history === undefined || from <= replica.finalVersion) return from;
   if (replica.finalVersion < from - 1) return from - 1;
   return proofs.contradicts(from, history) ? 0 : from;

@@ -59,8 +59,8 @@ export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array>
   next(): Promise<IteratorResult<Uint8Array>> {
     const batch = this.#batches.shift();
     if (batch !== undefined) {
-      // Credit for half the window saves messages, and the engine never stalls for a fast reader.
-      // A reader of many tiny batches waits until it has few left.
+      // With many tiny batches, credit is held back until fewer than `STREAM_CREDIT` are left
+      // unread.
       const isDue = ++this.#taken >= STREAM_CREDIT / 2 && this.#batches.length < STREAM_CREDIT;
       if (isDue || this.#isAwaited) this.#giveCredit();
       return Promise.resolve({ done: false, value: batch });

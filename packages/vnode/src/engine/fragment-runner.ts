@@ -35,7 +35,10 @@ const ASYNC_SLICE_MS = 1;
 const LONG_RUNNING_SLICES = 16;
 /** A fragment does not run ahead of its reader by more than this, besides one batch. */
 const AHEAD_BYTES = 2 * 1024 * 1024;
-/** Replaces `STREAM_CREDIT` for a stream of tiny batches, while those that are unread take less than a page. */
+/**
+ * The most unread batches of a stream with `hasTinyBatches`. It replaces `STREAM_CREDIT` as long as
+ * they total less than `PAGE_BYTES`.
+ */
 const TINY_BATCH_CREDIT = 1024;
 /** Copies of a batch that exist at once: in the builders, which double, and with the reader. */
 const BATCH_COPIES = 3;
@@ -272,7 +275,10 @@ export class FragmentRunner {
     return slices < LONG_RUNNING_SLICES ? this.#short : this.#long;
   }
 
-  /** Makes a stream runnable, once its data is loaded, and after its turn if its operators have gone into debt. */
+  /**
+   * Makes a stream runnable. It first waits for the data that it is loading and, if its operators
+   * have taken resources on debt, until its account may keep those (`Account.turn`).
+   */
   #enqueue(stream: Stream): void {
     const { account, prefetcher } = stream.head;
     if (prefetcher?.isWaiting === true) return this.#enqueueWhenLoaded(prefetcher, stream);
@@ -338,7 +344,8 @@ export class FragmentRunner {
       }
     } catch (cause) {
       if (cause instanceof ColdRestart) {
-        // Nothing was sent yet. From its start, the fragment can ask ahead for all that it reads.
+        // A read has missed the system's cache before anything was sent. Restart the fragment, so
+        // that it can request all its data ahead.
         stream.restart();
         return this.#enqueue(stream);
       }

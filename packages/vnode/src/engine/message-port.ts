@@ -19,7 +19,8 @@ export function messagesOver(port: MessagePort | Worker): Pick<EnginePort, 'post
     try {
       port.postMessage(flattenRequests(some));
     } catch (cause) {
-      // One that cannot be cloned must not fail those of other statements.
+      // A read that cannot be cloned must not fail the reads of other statements, so post each
+      // alone.
       if (some.length > 1) return some.forEach((read) => postReads([read]));
       const { stream } = some[0]!;
       listener?.({ kind: 'rows', stream, batches: [], isLast: true, error: toWire(cause) });

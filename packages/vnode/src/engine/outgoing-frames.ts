@@ -13,7 +13,7 @@ const KEPT_BYTES = 1024 * 1024;
  */
 const RUN_BYTES = 256 * 1024;
 
-/** A way to other dnodes that spares the main thread. */
+/** Sends frames to other dnodes directly, instead of through the main thread. */
 export interface FrameShortcut {
   /** Whether `send` may take any frame for that dnode. */
   isOffered(peer: number): boolean;

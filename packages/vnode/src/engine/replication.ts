@@ -33,8 +33,9 @@ import { outcomeOf } from './write-batch.ts';
 /** How long a read waits for a lagging follower to catch up before it is redirected. */
 const READ_WAIT_MS = 100;
 /**
- * Likewise for a leader's lease, whose heartbeats may queue behind appends. No other replica can
- * serve meanwhile, and a leader that gets no responses at all steps down, which ends the wait.
+ * How long a read waits for its leader's lease. That is long, because the heartbeats that renew the
+ * lease may queue behind appends, and no other replica can serve the read meanwhile. A leader that
+ * gets no responses at all steps down, which ends the wait.
  */
 const LEASE_WAIT_MS = 8000;
 /** How long a membership change may take before its caller gets a redirect and has to retry. */
@@ -164,7 +165,7 @@ export class EngineReplication {
         if (this.#ticking.get(vgId)?.receiveIdle(bytes) === true) return;
         const vnode = this.#host.find(vgId);
         if (vnode === undefined) return;
-        // The leader resends it.
+        // Drop a frame with records for which there is no room. The leader resends it.
         if (bytes.length > CONTROL_FRAME_BYTES && !this.#host.admit(vnode, bytes.length)) return;
         this.#guard(vnode, (replica) => replica.receive(bytes));
       });
@@ -202,7 +203,8 @@ export class EngineReplication {
         : READ_WAIT_MS;
     const arrivedAt = clock.monotonic();
     this.#reads.push({ query, arrivedAt, deadline: arrivedAt + waitMs });
-    // A leader's ticks come often enough for its longer deadline.
+    // This timer is for `READ_WAIT_MS`. A leader's longer deadline needs none, because its ticks
+    // come often enough.
     scheduler.later(READ_WAIT_MS, () => this.endIteration());
   }
 

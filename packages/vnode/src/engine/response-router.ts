@@ -53,7 +53,8 @@ export class ResponseRouter {
    */
   #split(output: Output, transfer: readonly ArrayBuffer[]): void {
     const { late = [], sent = [], roles = [] } = output;
-    // The usual output of a short write stays as it is, and can thus be flattened.
+    // Pass the usual output of a short write on unchanged, so that `flattenResponse` can flatten
+    // it.
     if (output.responses.length === 1 && late.length + sent.length + roles.length === 0)
       return this.#route(output.responses[0]![0], output, transfer);
     const parts = new Map<number, { responses: BatchResponse[]; late: LateResponse[] }>();

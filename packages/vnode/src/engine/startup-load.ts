@@ -1,6 +1,7 @@
 /**
- * Loads the small files of an engine's vnodes side by side, because opening the vnodes reads them
- * one by one. It reads no segment. A large file needs no load, since it takes one long read.
+ * Before an engine starts, loads the small files of its vnodes into the system's cache in parallel,
+ * because opening the vnodes reads them one by one. Segments are not loaded. A large file gains
+ * nothing from it, since it takes one long read anyway.
  */
 import {
   Prefetcher,
@@ -54,7 +55,10 @@ export function loadVnodeFiles(engine: StartingEngine): Promise<void> | undefine
   return vnodes.length > 0 && areReadsSlow(fs, vnodes) ? loadFilesOf(vnodes, engine) : undefined;
 }
 
-/** Judges by the configurations, which a running vnode never reads, so that they leave the cache first. */
+/**
+ * Times the reads of a few vnodes' configuration files. A running vnode never reads those, so they
+ * are the first to leave the system's cache.
+ */
 function areReadsSlow(fs: StartingEngine['fs'], vnodes: readonly string[]): boolean {
   const { clock, cache } = fs.loads;
   for (const vnode of vnodes.slice(0, PROBED_VNODES)) {
@@ -69,7 +73,7 @@ function areReadsSlow(fs: StartingEngine['fs'], vnodes: readonly string[]): bool
     if (clock.monotonic() - began < FAST_READ_MS) return false;
     if (cache.hasUsedDisk()) return true;
   }
-  // Every read was slow, as on a network file system, which does not count as a disk.
+  // Every read was slow, but none counted as a disk access, as on a network file system.
   return true;
 }
 

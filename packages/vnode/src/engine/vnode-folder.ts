@@ -200,7 +200,8 @@ export function droppedVnodes(
     get keepMs(): number {
       return Math.max(KEEP_DROPPED_MS, dropGraceMs());
     },
-    // In a lesser shortage, the mnode chooses what goes.
+    // Free this space only in the worst shortage. In a lesser one, the mnode chooses what is given
+    // up.
     isSpaceNeeded: () => diskAccountOf(fs, dataDir).keepsNothing(),
     isPrecious,
   });

@@ -10,7 +10,7 @@ export function loadChunk(vnode: Vnode, from: number): Loading {
   return load(vnode, () => vnode.log.locate(from, CHUNK_BYTES));
 }
 
-/** Precedes the use of the proof for an offset. */
+/** Yields until the record that proves an offset is cached. Call it before using that proof. */
 export function loadProof(vnode: Vnode, offset: number): Loading {
   return load(vnode, () => vnode.proofs.locate(offset));
 }
@@ -23,7 +23,8 @@ function* load({ fs }: Vnode, locate: () => NextRead | undefined): Loading {
   const isCached = fs.loads.isCached(read);
   if (isCached === true) return;
   const { path, position, length, fileBytes } = read;
-  // The reader's next requests gain from a load beyond this one only if they can tell that it is cached.
+  // Load up to the end of the file only if the system can tell what is cached. Otherwise the
+  // reader's next requests would not know that their bytes are loaded, and would gain nothing.
   const end = isCached === undefined ? position + length : fileBytes;
   prefetcher.turnCold();
   const prefetch = new SequentialPrefetch(prefetcher, { path, position, length: end - position });

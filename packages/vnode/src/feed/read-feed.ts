@@ -71,7 +71,10 @@ export function* readFeed(vnode: Vnode, request: FeedRequest, runFragment: RunFr
   }
 }
 
-/** This precedes all checks, so that the vnode cannot change between them and the read. */
+/**
+ * Waits until the first records of a read are cached. It must precede all checks, because it
+ * yields, and the vnode must not change between the checks and the read.
+ */
 function* loadFirstRecords(vnode: Vnode, request: FeedRequest): Frames {
   const { kind } = request.selection;
   const from = request.from === OLDEST_OFFSET ? beginOf(vnode, request) : request.from;

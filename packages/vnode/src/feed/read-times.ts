@@ -75,7 +75,10 @@ export function* readTimes(vnode: Vnode, request: TimesRead): Generator<undefine
   return { next, spans, events, keptFrom, removedBefore, ...limit };
 }
 
-/** The event as this reader gets it, if it does. */
+/**
+ * Returns the event in the form in which this reader gets it, or nothing if it does not concern the
+ * reader.
+ */
 function asReported(
   { meta }: Vnode,
   event: FeedEvent,
@@ -86,11 +89,14 @@ function asReported(
   // A table that the vnode no longer has may be one of this schema that a split has moved.
   if (withEvents === true) return own === schemaUid || own === undefined ? [event] : [];
   if (own !== schemaUid || event.kind !== 'deleted') return [];
-  // The mnode has recorded any other delete as a loss.
+  // Only corrections are reported, because the mnode has recorded any other delete as a loss.
   return isCorrection(event) ? [{ ...event, isRetraction: true }] : [];
 }
 
-/** The retraction of a table's rows from the partition that it has left. */
+/**
+ * A changed tag has moved a table to another partition of a continuous query. Returns the event
+ * that retracts the table's rows from the old partition.
+ */
 function movedRows(
   vnode: Vnode,
   { offset, uid, name }: Extract<FeedEvent, { kind: 'tagChanged' }>,

@@ -71,7 +71,8 @@ export class RecentChanges {
 
   noteRows(version: number, sent: PayloadGroup): void {
     if (this.#watched.size === 0) return;
-    // Dividing a shared group takes longer than storing it.
+    // Skip a group shared by several schemas if none is watched: dividing it by schema takes longer
+    // than storing it.
     if (sent.shared?.uids.some((uid) => this.#watched.has(uid)) === false) return;
     for (const group of bySchema(sent)) {
       const watched = this.#watched.get(group.schemaUid);

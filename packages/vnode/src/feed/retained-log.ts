@@ -71,7 +71,7 @@ export class RetainedLog {
   #lastHeldFrom = Infinity;
   /** Records below this version are lost, or were removed on purpose and must not be copied here again. */
   #floor = 0;
-  /** A shortage has given up the records below this version. */
+  /** The records below this version were given up because the disk was short of space. */
   #givenUpBefore = 0;
 
   constructor(services: RetentionServices, folder: string, host: RetentionHost) {
@@ -112,7 +112,10 @@ export class RetainedLog {
     return this.#pieces().reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  /** The version below which not even a lagging follower keeps records, because writes need their space. */
+  /**
+   * The version below which records are dropped even if a lagging follower needs them. It is 0
+   * unless the disk is so full that writes need their space.
+   */
   get withdrawnBefore(): number {
     return this.#account.isCritical ? this.#givenUpBefore : 0;
   }
@@ -155,11 +158,11 @@ export class RetainedLog {
   }
 
   /**
-   * Stores the records that another replica returned for `copyBefore(this.first)`. None mean that
-   * they are lost. Throws `NoRoomError`.
+   * Stores the records that another replica returned for `copyBefore(this.first)`. An empty result
+   * means that the earlier records are lost. Throws `NoRoomError`.
    */
   prepend(records: Uint8Array): void {
-    // A disk that keeps nothing would give them up at once.
+    // A disk that is too full to retain any WAL would give these records up at once.
     if (records.length === 0 || this.#account.keepsNothing()) {
       this.#floor = this.first;
       return;
@@ -239,12 +242,16 @@ export class RetainedLog {
     return Math.max(from, this.#givenUpBefore);
   }
 
-  /** Gives up the oldest flushed files for a shortage. Returns whether there were any. */
+  /**
+   * While the disk is short of space, gives up the oldest flushed WAL files, up to the disk's
+   * `horizon`. Returns whether there were any.
+   */
   #giveUp(flushed: number): boolean {
     const { horizon } = this.#account;
     const old = this.flushedPieces(flushed).filter(({ lastTime }) => lastTime <= horizon);
     if (old.length === 0) return false;
-    // All before a time that the mnode has chosen goes, even if newer data has ended the shortage.
+    // If the mnode has chosen the horizon, all files up to it go, even if giving up newer data has
+    // already ended the shortage. Otherwise only enough go to cover the shortfall.
     const isChosen = horizon > 0 && horizon < Infinity;
     let lacking = isChosen ? Infinity : this.#account.shortfall();
     if (lacking === 0) return false;

@@ -48,7 +48,7 @@ export class Scrub {
     if (step.done === true) return true;
     this.#pass = pass;
     this.#dueAt = dueAt;
-    // A step that asks for bytes is followed by one that reads them.
+    // A step that only requests bytes is not charged the minimum, since the next step reads them.
     this.#credit = credit - (pass.isParked ? step.value : Math.max(step.value, STEP_BYTES_MIN));
     return true;
   }

@@ -62,7 +62,10 @@ const RETRY_MS = 1000;
  * after this long.
  */
 const FINAL_WAIT_MS = 5000;
-/** How long a verification waits for its flush. Removing replicas must work on a full disk too. */
+/**
+ * How long a verification waits for its flush before it completes without it. Removing a replica
+ * needs a verification, and must work even if a full disk prevents flushes.
+ */
 const VERIFY_FLUSH_MS = 30_000;
 /** A leader whose files cannot be restored tries to transfer leadership at this interval. */
 const RESIGN_MS = 5000;
@@ -159,7 +162,8 @@ export class VnodeHealer implements RefillMachine {
     if (restarts || this.#verification === undefined || this.#verification.state === 'failed')
       this.#verification = this.#beginVerification();
     const { start, state, percent } = this.#verification;
-    // The WAL is not read. A flush puts its rows, which are also in memory, into new files.
+    // The WAL is not verified. Instead a flush writes its rows, which are also in memory, to new
+    // files.
     const canFlush =
       store.flushError === undefined && clock.monotonic() - start.at < VERIFY_FLUSH_MS;
     const isFlushing = canFlush && this.#requestFlush(start.version);
@@ -503,7 +507,10 @@ export class VnodeHealer implements RefillMachine {
     return true;
   }
 
-  /** The scrub leaves the disk to a verification, also while that is parked. */
+  /**
+   * Steps the verification if one is running, and otherwise the scrub. So the scrub pauses for a
+   * verification, even while that waits for the disk.
+   */
   #verifyStep(): boolean {
     const verification = this.#verification;
     return verification?.state === 'reading' ? verification.step() : this.scrub.step();

@@ -15,7 +15,10 @@ export interface Pin {
   readonly extract: Extract | undefined;
   /** By file, how far it has been read from its start, and the CRC-32 of those bytes. */
   readonly reads: Map<number, { readonly size: number; readonly crc: number }>;
-  /** For the files that are being read, if the file system has loads. */
+  /**
+   * By file, the queue of its reads while it is being read. Unused if the file system has no
+   * `loads`.
+   */
   readonly queues: Map<number, PieceQueue>;
   logFrom: number;
   expiresAt: number;

@@ -74,7 +74,8 @@ function pinFiles(vnode: Vnode, movingUids: Uint8Array | undefined): PinnedImage
   if (movingUids === undefined) return { pinId: pins.add(snapshot), version, files, proof };
   const moving = new MovingTables(movingUids);
   const extract = store.extract((tid) => moving.has(meta, tid));
-  // These come first, so they keep the numbers by which `readPiece` finds them.
+  // The other files precede the store's in the snapshot, so filtering does not change the indexes
+  // by which `readPiece` finds them.
   const metaFiles = files.filter(({ name }) => !name.startsWith(STORE_PREFIX));
   return { pinId: pins.add(snapshot, extract), version, files: metaFiles, proof };
 }

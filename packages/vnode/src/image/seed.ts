@@ -75,7 +75,10 @@ export class Seed {
   readonly #services: SeedServices;
   readonly #start: SeedStart;
   readonly #disk: DiskAccount;
-  /** Covers all files until the seed becomes a vnode, so that nothing is given up to make room for them. */
+  /**
+   * Counts the seed's files as reserved space until it becomes a vnode, so that the disk gives up
+   * no kept data, such as dropped tables, to make room for them.
+   */
   #space: Reservation;
   readonly #account: Account;
   readonly #memtable: Claim;
@@ -231,7 +234,8 @@ export class Seed {
     const version = (files.version = Math.max(files.version, files.metaStore.version) + 1);
     await this.#inSlices(dropUnselected(files, chosen, version));
     await this.#flush(files);
-    // The checkpoint has some of these tables, and is written before it replaces them.
+    // Charge the new checkpoint, which is written while the old meta log still exists. It has a
+    // subset of that log's tables, so the log's size is its estimate.
     this.#space.spend(files.metaStore.sizeBytes);
     await this.#inSlices(files.metaStore.replaceAndClose(chosen.meta, version));
     this.#files = undefined;
@@ -272,7 +276,8 @@ export class Seed {
   async #flush(files: OpenSeed): Promise<void> {
     const { store } = files;
     const { fileBytes, memoryBytes } = store.stats();
-    // A store's flush asks for no space. Rows take about as much in a file as in memory, or less.
+    // A store reserves no space for a flush, so do that here. `memoryBytes` is enough, because rows
+    // take about as much in a file as in memory, or less.
     const bound = this.#disk.reserve('copy', memoryBytes);
     try {
       bound.spend(memoryBytes);

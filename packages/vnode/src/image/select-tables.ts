@@ -63,9 +63,11 @@ export function* selectTables(
     meta,
   );
   meta.tracksRemovals = image.tracksRemovals;
-  // The new vgroup of a split inherits the mnode's tag set, which needs the guard.
+  // The new vgroup of a split inherits the mnode's tag set, which stays complete only while the
+  // `TagGuard` is on.
   meta.tagGuard.isOn = split !== undefined && image.tagGuard.isOn;
-  // An mnode of release 0.5.0 leaves the kept columns of a split to the image.
+  // An mnode of release 0.5.0 lists no kept (dropped, but restorable) columns for a split, so take
+  // them from the image.
   const inheritsKept = split !== undefined && !hasKeptColumns;
   const schemas = new Map(Array.from(meta.schemas(), (schema) => [schema.number, schema]));
   const droppedTids: number[] = [];

@@ -181,7 +181,8 @@ function repairMeta(
       );
       return;
     }
-    // Damage in the last record passes for a torn tail, whose copy the checkpoint would remove.
+    // Recovery takes damage in the last record for a torn tail, and saves it as a `.cut` file. Set
+    // those files aside, because the checkpoint of `rebase` would remove them.
     for (const name of fs.list(path))
       if (name.endsWith('.cut')) report.aside.push(setAside(fs, `${path}/${name}`));
     fs.syncFolder(path);

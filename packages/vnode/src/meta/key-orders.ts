@@ -3,7 +3,10 @@ import type { KeyOrder, KeyOrderCache } from '@tdnode/query';
 import { CacheEntry, type PageCache } from '@tdnode/tsdb';
 import type { MetaSchema } from './meta.ts';
 
-/** A larger order would displace what its query needs more: the latest values and the index. */
+/**
+ * An order is cached only if it takes at most this share of the page cache. A larger one would
+ * displace what its query needs more: the latest values and the index.
+ */
 const CACHE_SHARE = 1 / 4;
 
 interface Kept {

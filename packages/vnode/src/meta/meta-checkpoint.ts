@@ -9,8 +9,9 @@ import type { TableView } from './table-map.ts';
 const PIECE_BYTES = 1024 * 1024;
 
 /**
- * Encodes `meta` as pieces (docs/internals/formats/meta.md), each valid until the next. They have the
- * state at the request for the first, so `meta` may change while the others are written.
+ * Encodes `meta` as pieces (docs/internals/formats/meta.md), each valid until the next is
+ * requested. All pieces show `meta` as it was when the first was requested, so it may change while
+ * the others are written.
  */
 export function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, void> {
   const tables = meta.tables.view();
@@ -35,7 +36,8 @@ export function* checkpointPieces(meta: Meta, version: number): Generator<NewRec
       writeTable(body, tables, tid, schemaUids.get(tables.schema(tid))!);
     }
     piece.varint(count);
-    // With room for the usual end of a piece, which would otherwise double the buffer.
+    // Also reserve room for `lastChange`, which usually follows and would otherwise double the
+    // buffer.
     piece.reserve(body.length + Float64Array.BYTES_PER_ELEMENT);
     piece.bytes(body.view());
     const isLast = tid >= tables.end;
@@ -70,8 +72,8 @@ function writeTable(writer: ByteWriter, tables: TableView, tid: number, schemaUi
 }
 
 /**
- * What only the last piece has: the marks, the senders, the sealed tables, and the changes that
- * restore the rest. Those that are unused are left out if nothing follows them.
+ * Encodes the sections that only the last piece has: the marks, the senders, the sealed tables, and
+ * changes that restore the remaining state. Unused sections at the end are left out.
  */
 function encodeEnding(meta: Meta): Uint8Array {
   const { marks, senders } = meta;

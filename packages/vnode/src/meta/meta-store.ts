@@ -33,7 +33,10 @@ export interface MetaStoreOptions extends Pick<LogOptions, 'clock' | 'logger'> {
 }
 
 const CHANGES_BYTES_MIN = 4 * 1024 * 1024;
-/** Fewer changes than this, or than `changesBytesMin`, get no checkpoint. Tables load faster from one. */
+/**
+ * No checkpoint is written for fewer bytes of changes than this, or than `changesBytesMin` if that
+ * is less. Beyond it one is worthwhile, because tables load faster from a checkpoint.
+ */
 const CHECKPOINT_BYTES_MIN = 1024 * 1024;
 
 /** The bytes that precede a saved change, at most: its version and its length. */
@@ -92,7 +95,8 @@ export class MetaStore {
     const loader = options.loaded ?? new MetaLoader(folder);
     const load = (records: Uint8Array<ArrayBuffer>): void => {
       for (const record of verifiedRecordsIn(records)) loader.add(record);
-      // The checkpoint of an older release may go on in the next segment.
+      // Free the records unless the loader still holds pieces of them: a checkpoint of an older
+      // release may continue in the next segment.
       if (!loader.awaitsPieces) freeBuffers([new Uint8Array(records.buffer)]);
     };
     this.#log = openMetaLog(fs, folder, options, options.loaded === undefined ? load : undefined);
@@ -243,7 +247,8 @@ export class MetaStore {
    */
   rebase(version: number, tidEnd: number): void {
     this.meta.tables.skipTo(tidEnd);
-    // Tables may have older tags again. Without the guard, the mnode reads them anew.
+    // The lost changes may have set tags, so tables may have older values again. Turning the guard
+    // off makes the mnode discard its tag set and read the values anew.
     this.meta.tagGuard.isOn = false;
     this.#writeCheckpoint(version);
     this.#pending = [];

@@ -90,7 +90,7 @@ export class Meta {
   #hasKeptColumns: boolean | undefined;
   readonly #schemas = new Map<number, MetaSchema>();
   #byNumber: (MetaSchema | undefined)[] = [undefined];
-  /** The number of hidden and moved tables, until they or the marks change. */
+  /** The cached number of hidden and moved tables. It is cleared when they or the marks change. */
   #unservedTables: number | undefined;
   #schemaBytes = 0;
 
@@ -256,7 +256,7 @@ export class Meta {
         continue;
       }
       const dropped = this.apply(change);
-      // One change may drop a million tables, which are not copied.
+      // Reuse the first list instead of copying it, because one change may drop a million tables.
       if (gone.length === 0) gone = dropped;
       else for (const tid of dropped) gone.push(tid);
     }
@@ -496,7 +496,10 @@ function creates({ tables }: CreateTables, uid: number): boolean {
   return false;
 }
 
-/** Flushes ask for each table, and recognize equal columns by their identity. */
+/**
+ * Caches the results of `storedColumnsOf`, by `keptColumns`. A flush asks for the columns of every
+ * table, and recognizes equal columns by the identity of their array.
+ */
 const storedColumns = new WeakMap<
   readonly Column[],
   { readonly schema: Schema; readonly all: readonly Column[] }

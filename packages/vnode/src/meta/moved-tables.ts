@@ -5,9 +5,9 @@ const MIN_BUCKETS = 32;
 const NONE = 0;
 
 /**
- * The split that has moved each table, by uid. One change moves half a million tables, for which a
- * `Map` would block the engine for half a second. A deleted uid keeps its bucket until the next `reserve`
- * that grows the table.
+ * A hash table from a table's uid to the split that has moved it. It uses typed arrays because one
+ * change can move half a million tables, for which a `Map` would block the engine for half a
+ * second. A deleted uid keeps its bucket until `reserve` next rebuilds the table.
  */
 export class MovedTables {
   #uids = new Float64Array(MIN_BUCKETS);

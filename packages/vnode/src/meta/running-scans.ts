@@ -1,12 +1,13 @@
-/** Tables that were dropped while the scans up to `lastScan` had begun. */
+/** Tables that were dropped when `lastScan` was the latest scan to have begun. */
 interface HeldTables {
   readonly lastScan: number;
   readonly tids: number[];
 }
 
 /**
- * Knows which dropped tables a running scan may still ask for: those dropped after it began. Later
- * scans do not hold them, so a steady flow of queries keeps none for ever.
+ * Tracks the dropped tables that a running scan may still ask for: those dropped after the scan
+ * began. Scans that begin after a drop do not hold its table, so it is released even under a steady
+ * flow of queries.
  */
 export class RunningScans {
   /** The numbers of the scans, in ascending order. */

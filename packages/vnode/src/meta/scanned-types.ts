@@ -7,7 +7,8 @@ export function scannedTypes(
   { typeOf }: MetaSchema,
   { colIds, columns }: Pick<ScanSpec, 'colIds' | 'columns'>,
 ): SqlType[] {
-  // Not `map`, whose result changes its hidden class once it is optimized, so that its readers are compiled again.
+  // A loop instead of `map`: the result of `map` changes its hidden class when V8 optimizes this
+  // function, and all code that reads the result is then compiled again.
   const types: SqlType[] = [];
   for (let i = 0; i < colIds.length; i++)
     types.push((typeOf[colIds[i]!] || columns[i]!.type) as SqlType);

@@ -123,7 +123,10 @@ export class TableMap {
     return this.#arena.view(this.#tagsAt[slot]!, this.#tagsLength[slot]!);
   }
 
-  /** The buffer that has a table's name, from `nameStart`. It spares scans a view for each. */
+  /**
+   * The buffer that has a table's name, at `nameStart`. It saves scans from creating a view per
+   * name.
+   */
   nameChunk(tid: number): Uint8Array {
     return this.#arena.chunk(this.#nameAt[this.#slots.of(tid)]!);
   }

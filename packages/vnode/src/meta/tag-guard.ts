@@ -12,10 +12,10 @@ export interface ReplacedValues {
 }
 
 /**
- * The vnode's part in keeping the mnode's set of its tag values complete
- * (docs/internals/protocols/catalog.md). After a `guardTags` change, a table gets a new value only if
- * the mnode knows it. The guard also lists the values that are replaced from then on, because a
- * replica that lacks the later changes still has those.
+ * Keeps the mnode's tag set for this vgroup complete (docs/internals/protocols/catalog.md), since a
+ * select skips a vgroup whose set lacks the wanted value. After a `guardTags` change, the vnode
+ * refuses a `setTag` unless its payload says that the mnode knows the value. The guard also lists
+ * the values that are replaced from then on, because a lagging replica still has them.
  */
 export class TagGuard {
   /** Part of the replicated state, and kept in checkpoints. */

@@ -1,8 +1,9 @@
 /** Hashes uids for open addressing in tables whose size is a power of two. */
 
 /**
- * Tables that are created together have consecutive uids. So many of them get consecutive buckets,
- * which share a cache line when they are loaded, rehashed or written to in turn.
+ * Tables that are created together have consecutive uids. Each run of `RUN_UIDS` such uids gets
+ * consecutive buckets, which share a cache line when the tables are loaded, rehashed or written to
+ * in turn.
  */
 const RUN_BITS = 4;
 const RUN_UIDS = 1 << RUN_BITS;

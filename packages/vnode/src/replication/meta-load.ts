@@ -1,7 +1,10 @@
 import { loadMissing, type EvictLoaded, type FileSystem } from '@tdnode/common';
 import { metaLogRanges } from './snapshot.ts';
 
-/** Loads the meta log for a caller that asks for a snapshot on every tick, since opening one reads all of it. */
+/**
+ * Loads the meta log into the system's cache before a snapshot is opened, since opening reads all
+ * of it. The caller retries on every tick until the load has ended.
+ */
 export class MetaLoad {
   readonly #fs: FileSystem;
   readonly #folder: string;

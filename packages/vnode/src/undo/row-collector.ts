@@ -54,7 +54,10 @@ export class RowCollector {
     return row;
   }
 
-  /** Adds one row to a batch that is not full: the `width` values of a block's row, then any new ones. */
+  /**
+   * Adds one row to a batch that is not full: its time, and then `width` values from each source.
+   * The first source has the earlier values, and a second, if any, the new ones.
+   */
   addRow(uid: number, time: number, sources: readonly RowSource[], width: number): void {
     assert(this.rows < this.#capacity, 'a full batch must be taken before it gets a row');
     const builders = this.#builders;

@@ -1,7 +1,10 @@
 /** The names of the files in a vnode's folder `undo` (docs/internals/formats/undo.md). Pure. */
 import type { SegmentEntry } from '@tdnode/tsdb';
 
-/** What a name says. `link` is the name of the link that the file stands for. */
+/**
+ * The parsed name of a file. For a link to a segment file, and for an extract or an alias that
+ * stands in for one, `link` is the name of that link.
+ */
 export type UndoName = { readonly undoId: number; readonly name: string } & (
   | {
       readonly kind: 'frames' | 'receipt';
@@ -74,7 +77,10 @@ export function extractName(link: string, crc: number | undefined): string {
   return link.replace('.seg', crc === undefined ? '.none' : `-${crc}.rows`);
 }
 
-/** The name of the empty file that a snapshot sends for a link whose content it has already. */
+/**
+ * The name of the empty file that a snapshot sends in place of a link, if the snapshot already
+ * includes the same segment file under another name.
+ */
 export function aliasName(link: string): string {
   return link.replace('.seg', '.same');
 }
