@@ -57,7 +57,8 @@ export class CsvFile implements TableFile {
       notes.push(
         `the apostrophe before ${unescapedFormulas} formula-like value(s) was removed; formulas='keep' keeps it`,
       );
-    // Files that quote with apostrophes do so in nearly every row.
+    // A file that quotes with apostrophes does so in nearly every row. If there are fewer, they may
+    // have been part of the values, so the user is told.
     if (singleQuoted > 0 && singleQuoted < rows)
       notes.push(
         `the single quotes around ${singleQuoted} value(s) were removed; quote='"' keeps them`,
@@ -77,7 +78,8 @@ export class CsvFile implements TableFile {
   #rowsOf(records: readonly CsvRecord[]): CsvRecord[] {
     const rows = this.#rows.among(records);
     if (!this.#input.hasInvalidBytes) return rows;
-    // Once the file is known not to be UTF-8, other characters are valid only by chance.
+    // The file is not UTF-8. If no row has the invalid bytes, any other non-ASCII text was decoded
+    // only by chance, and is refused too.
     const suspect =
       rows.find(({ fields }) => hasInvalidBytes(fields.join())) ??
       rows.find(({ fields }) => /\P{ASCII}/u.test(fields.join()));

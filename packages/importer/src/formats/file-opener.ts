@@ -12,7 +12,10 @@ import { ParquetFile } from './parquet/parquet-file.ts';
 import { XlsxFile } from './xlsx/xlsx-file.ts';
 
 const CSV_SYNTAX = ['separator', 'quote', 'escape', 'formulas'] as const;
-/** `encoding` is not among them, since the shell may set it for all files. */
+/**
+ * The options that mean nothing in each format. `encoding` is not listed, since the shell may set
+ * it for all files.
+ */
 const UNUSED_OPTIONS: Readonly<Record<TableFile['format'], readonly (keyof ImportOptions)[]>> = {
   CSV: ['sheet'],
   JSON: [...CSV_SYNTAX, 'sheet', 'header'],

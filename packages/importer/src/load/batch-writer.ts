@@ -81,7 +81,8 @@ export class BatchWriter {
     const refused = new Map<number, string>();
     await this.#write(batch, batch.whole(), refused);
     this.doneLine = batch.doneLine;
-    // Too many refusals end the import, so they are counted after all that is stored.
+    // `refuse` throws when there are too many refusals, so it runs after the stored rows are
+    // counted.
     for (const [row, reason] of [...refused].sort(([a], [b]) => a - b))
       this.#tally.refuse(batch.lines[row]!, reason);
   }
@@ -152,7 +153,7 @@ export class BatchWriter {
       repeated++;
       firstRepeatedLine = Math.min(firstRepeatedLine, lines[rows[i]!]!);
     }
-    // The server discards the file's own repeats too, which are counted as such.
+    // The server's `discarded` includes the repeats within the file, which are counted separately.
     const kept = Math.max(0, (discarded ?? 0) - repeated);
     tally.discarded += kept;
     tally.isUncounted ||= discarded === undefined && this.#keepsFirst;
@@ -166,7 +167,10 @@ function typeOf({ converter, sqlType }: PlannedColumn): SqlType {
   return converter instanceof NumberConverter ? converter.type : sqlType;
 }
 
-/** Undefined where the database's `update` does what is asked, which older releases can do too. */
+/**
+ * The rule for rows with existing timestamps. Undefined if the database's `update` option already
+ * does what is asked, so that the import also works with older releases.
+ */
 function ruleOf(overwrite: boolean | undefined, keepsFirst: boolean): DuplicateRule | undefined {
   if (overwrite === true) return 'overwrite';
   return overwrite === false && !keepsFirst ? 'ignore' : undefined;

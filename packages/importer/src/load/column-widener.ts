@@ -80,7 +80,10 @@ export class ColumnWidener {
     }
   }
 
-  /** The server cannot tell an import's `alter` from one that its user has typed. */
+  /**
+   * Whether the table has `schema_lock 1`. The importer must check that itself, because the server
+   * cannot tell an import's `alter` from one that the user has typed.
+   */
   async #isLocked(table: TableName): Promise<boolean> {
     const [row = {}] = await this.#job.database.query(`show create table ${qualifiedName(table)}`);
     return / SCHEMA_LOCK 1(?: KEEP \d+)?$/.test(String(Object.values(row).at(-1)));

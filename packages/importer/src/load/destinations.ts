@@ -39,7 +39,9 @@ export class Destinations {
   readonly #keyIndexes: readonly number[];
   /** By the name if the file has names, or else by `tagText`. */
   readonly #tables = new Map<string, Destination>();
-  /** By the deciding fields as they are written, which saves converting them in each row. */
+  /**
+   * A cache by the raw text of the name and tag fields, which saves converting them in each row.
+   */
   readonly #bySpelling = new Map<string | null, Destination>();
 
   constructor({ columns }: ImportPlan, target: ImportTarget) {
@@ -57,7 +59,8 @@ export class Destinations {
     if (this.#bySpelling.size === MAX_DESTINATIONS) this.#bySpelling.clear();
     const changedBefore = this.#changedTags();
     const found = this.#find(record);
-    // A value that is counted for a note must be converted each time.
+    // Converters count the tags that they round or make NULL, for a note. Such a spelling is not
+    // cached, so that each of its rows is counted.
     if (!('reason' in found) && this.#changedTags() === changedBefore)
       this.#bySpelling.set(spelling === null ? null : detached(spelling), found);
     return found;
@@ -141,7 +144,10 @@ function nameOf(column: PlannedColumn, record: CsvRecord): string | BadValue {
   return name;
 }
 
-/** A tag in a table's name. Numbers other than integers count as they are written, since earlier releases did so. */
+/**
+ * A tag's value as it enters the name of a new child table. Numbers other than integers keep the
+ * file's spelling, so that the name is the same as in earlier releases.
+ */
 function nameLiteral(
   { converter, source, sqlType }: PlannedColumn,
   value: Value,

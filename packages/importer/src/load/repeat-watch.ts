@@ -6,7 +6,7 @@ import type { CsvRecord } from '../read/record-reader.ts';
 import { detached } from './record-values.ts';
 import type { Row } from './row-converter.ts';
 
-/** Other columns under which the repeated rows of a file would have been kept. */
+/** Another choice of the timestamp, which would have kept the rows that were lost as repeats. */
 export interface BetterTime {
   /** The value for the option `time`. */
   readonly option: string;
@@ -14,18 +14,26 @@ export interface BetterTime {
   readonly isUnforeseen: boolean;
 }
 
-/** The recent rows that are remembered, in samples. */
+/** The number of recent rows that are remembered, as a multiple of the sample's rows. */
 const RECENT_SAMPLES = 2;
-/** After each examined repeat, the next one is at least this much further, so that a few hundred cover any file. */
+/**
+ * The gap between examined repeats, as a share of the repeats so far. The gaps thus grow, and a few
+ * hundred examined repeats cover any file.
+ */
 const SPACING = 1 / 32;
-/** An unforeseen loss counts from this share of the rows, within these bounds. */
+/**
+ * `isUnforeseen` is set if the unexpected repeats reach this share of all rows. That threshold is
+ * kept between `MIN_LOST` and `MAX_LOST` rows.
+ */
 const LOST_SHARE = 0.01;
 const MIN_LOST = 10;
 const MAX_LOST = 1000;
 
 /**
- * Collects some of the rows that repeat a time, each with the row that it repeats, and tries the
- * other times on them. It finds what the sample at the beginning of a file cannot show.
+ * Detects during an import that the chosen timestamp loses rows which another column would keep.
+ * The choice saw only the sample at the file's beginning, and a clock may stop later. This class
+ * collects some of the rows that repeat a time, each with the row that it repeats, and tries the
+ * other candidates on them.
  */
 export class RepeatWatch {
   readonly #time: TimeSource;
@@ -90,7 +98,8 @@ export class RepeatWatch {
     if (line <= (this.#sample.at(-1)?.line ?? 0)) this.#repeatsInSample++;
     if (this.#repeats < this.#nextExamined) return;
     this.#nextExamined += Math.ceil(this.#repeats * SPACING);
-    // A row at a change of clocks has waited, so other rows may have been added since.
+    // A row at a change of clocks is held back, so the newest record may be another row's. Such a
+    // repeat is not examined.
     const record = this.#records[this.#slot]!;
     if (record.line !== line) return;
     let slot = this.#ms.indexOf(ms);
@@ -102,7 +111,7 @@ export class RepeatWatch {
     this.#examine(record);
   }
 
-  /** Undefined if no rows repeat, or if they really do. */
+  /** Undefined if no rows repeat, or if no other candidate is a better timestamp for them. */
   betterTime(): BetterTime | undefined {
     if (this.#examined.size === 0) return undefined;
     const atStart = new TimeTrial(this.#sample, this.#columns);
@@ -110,7 +119,8 @@ export class RepeatWatch {
     const lostAtStart = (time: TimeSource): number => this.#sample.length - atStart.keptRows(time);
     const better = this.#rivals.find(
       (rival) =>
-        // The end of a trip tells apart those that start together, but repeats as often.
+        // A rival must also lose at most half as many rows in the sample. For example, end times
+        // tell apart the trips that start together, but repeat just as often among other trips.
         lostAtStart(rival.time) * 2 <= lostAtStart(this.#time) &&
         amongRepeats.verdict(this.#time, rival) !== 'stays',
     );

@@ -16,8 +16,9 @@ const ROW_BYTES = 200;
 const VALUE_BYTES = 16;
 
 /**
- * Turns records into rows with their final times. Rows in an hour that occurs twice wait for their
- * table's next row outside it, which shows what they mean. Each table's rows keep their order.
+ * Turns records into rows with their final times. When clocks go back, a local time such as 02:30
+ * occurs twice. Rows in that hour are held until their table's next row outside it arrives, so that
+ * their order can show which occurrence each means. Each table's rows keep their order.
  */
 export class RowSequencer {
   /** The rows with the earliest and the latest time. */
@@ -45,12 +46,16 @@ export class RowSequencer {
     this.#converter = new RowConverter(plan, target);
     this.#time = this.#converter.timeConverter;
     this.#tally = tally;
-    // The shell of 0.2.0 exported only the second pass with its offset.
+    // The shell of release 0.2.0 exported an offset only for the second occurrence of a repeated
+    // hour. In its files, a time without an offset is therefore the first.
     this.#defaultPass = options.repeated_hour ?? (plan.file.hasSqlLiterals ? 'first' : undefined);
     this.#mayShift = options.skipped_hour === 'shift';
   }
 
-  /** Counts a record as read. Returns its row, or counts it as refused. Throws ImportError if too many are, or if it contradicts the columns' order. */
+  /**
+   * Counts a record as read, and returns its row or counts it as refused. Throws ImportError if too
+   * many records are refused, or if this one has the table's names in another order than assumed.
+   */
   convert(record: CsvRecord): Row | undefined {
     this.#tally.read++;
     const row = this.#converter.convert(record);

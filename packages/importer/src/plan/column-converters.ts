@@ -56,11 +56,15 @@ function fractionRuleOf(
   { options, isNewTable }: TimeContext & { readonly isNewTable: boolean },
 ): FractionRule {
   const { fractions = 'widen' } = options;
-  // A tag cannot be widened. In a new table, only the option `types` gives fractions an integer column.
+  // A tag cannot be widened. A new table has an integer column for fractions only if the option
+  // `types` asks for it, so that is not widened either.
   return fractions === 'widen' && (role === 'tag' || isNewTable) ? 'refuse' : fractions;
 }
 
-/** A spreadsheet turns the dates that fit its own order of day and month into cells, and leaves the others as text. */
+/**
+ * Warns of a column with both date cells and dates as text. A spreadsheet converts only the dates
+ * that fit its own order of day and month, so it may have swapped the two in those cells.
+ */
 function mixedDateNotes({ name, type, source: { profile } }: Binding): string[] {
   const { storedTimes, firstDateText: example } = profile;
   if (type !== 'timestamp' || storedTimes === 0 || example === undefined) return [];
@@ -88,7 +92,8 @@ function evidenceOf(
     heading,
     ...layout.units.map(({ fields }) => fields[index] ?? ''),
   ]);
-  // The shell exports local times, even from a column named `time_utc`.
+  // The shell exports local times even from a column named `time_utc`, so in its files a heading
+  // says nothing about the zone.
   const isExported = hasSqlLiterals && source.heading === source.name;
   const profile = pattern === undefined ? source.profile : joined!;
   return { name, type, profile, pattern, joined, labels: isExported ? [] : labels };

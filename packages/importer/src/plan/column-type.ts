@@ -71,7 +71,7 @@ export function guessType(
     return string;
   }
   if (profile.hasLeadingZero) return string;
-  // Beside decimal commas, the point in `1.200` groups thousands.
+  // In a file with decimal commas, the point in `1.200` groups thousands, so no zeros are lost.
   const changed = decimal === ',' ? undefined : profile.numberStrings.changed;
   if (changed !== undefined) {
     notes.push(

@@ -11,7 +11,10 @@ export interface DigitClock {
   readonly isEvident: boolean;
 }
 
-/** The digits of a clock by those of its longest value, which may lack the hour's leading zero. */
+/**
+ * Maps the length of a column's longest value to `DigitClock.count`. That value may lack the hour's
+ * leading zero.
+ */
 const COUNTS: ReadonlyMap<number, number> = new Map([
   [3, 4],
   [4, 4],
@@ -22,7 +25,7 @@ const COUNTS: ReadonlyMap<number, number> = new Map([
 ]);
 const MINUTE_DIGITS = 4;
 const SECOND_DIGITS = 6;
-/** A few damaged rows do not make a column anything else. */
+/** The share of values that must be valid times of day. It tolerates a few damaged rows. */
 const MIN_VALID_SHARE = 0.95;
 const DIGITS = /^\d+(?:\.\d+)?$/;
 

@@ -91,7 +91,8 @@ export function matchColumns(all: readonly FileColumn[], context: MatchContext):
 /** Throws ImportError if the column that is left for the timestamp loses rows that another would keep. */
 function checkTime(bindings: readonly Binding[], clues: TimeClues): void {
   const time = bindings.find(({ role }) => role === 'time')!;
-  // The table's own name for it is the user's choice, and so is the order of a file without names.
+  // No check is needed if the user has in effect chosen the column: it has the name of the table's
+  // timestamp, or the file has no header and so only its order counts.
   if (time.source.heading === '' || matchNames(partsOf(time), [time]).size > 0) return;
   const keys = bindings
     .filter(({ role }) => role === 'tag' || role === 'tbname')
@@ -144,7 +145,7 @@ function match(used: readonly FileColumn[], slots: readonly Slot[], context: Mat
     time !== undefined &&
     rest.includes(namedTime) &&
     namedTime !== time.source;
-  // By position, the two columns would each go under the other's name.
+  // Matching by position would swap the two columns, and store each under the other's name.
   if (isDisplaced && named.has(time.source) && listed === undefined)
     throw displacedTime(namedTime, time);
   if (time !== undefined && timeSlot !== undefined) {
@@ -171,7 +172,8 @@ function match(used: readonly FileColumn[], slots: readonly Slot[], context: Mat
   if (unknown.length === 0) return rest.map((source) => bind(named.get(source)!, source));
   const vacant = unknown.filter((column) => isVacant(column, file));
   if (vacant.length > 0) {
-    // Such columns need no place. Without them the others may fit, so the match begins again.
+    // Empty columns need no counterpart in the table. The others may fit without them, so match
+    // again.
     notes.length = earlierNotes;
     notes.push(
       `the table has no column for ${shownList(vacant.map(({ heading }) => heading))}, which the rows leave out`,
@@ -188,7 +190,10 @@ function match(used: readonly FileColumn[], slots: readonly Slot[], context: Mat
   throw mismatch(rest, unknown, slots, file);
 }
 
-/** Points out the columns that only their position has bound. Throws ImportError if a skipped line disagrees. */
+/**
+ * Adds a note on the columns that were matched only by position. Throws ImportError if a skipped
+ * line has the table's names in another order.
+ */
 function checkPositions(
   bindings: readonly Binding[],
   named: ReadonlyMap<FileColumn, Slot>,
@@ -208,7 +213,10 @@ function checkPositions(
     );
 }
 
-/** Throws ImportError if an unmatched column looks like the time that `unboundTime` lacks, or like a part of `time`. */
+/**
+ * Throws ImportError with a hint if an unmatched column looks like the timestamp, or like the time
+ * of day of `time`. `unboundTime` is the table's timestamp, if no column of the file matches it.
+ */
 function checkTimeParts(
   unknown: readonly FileColumn[],
   unboundTime: Slot | undefined,
@@ -226,7 +234,7 @@ function checkTimeParts(
     );
 }
 
-/** Whether only the header reaches as far as this column. */
+/** Whether a column has a heading, but lies beyond the last value of the sample's rows. */
 function isVacant({ index, heading, profile }: FileColumn, { layout }: TableFile): boolean {
   return heading !== '' && index >= layout.filled && profile.values + profile.missing === 0;
 }
@@ -246,7 +254,7 @@ function timeAmong(
 ): TimeChoice | undefined {
   const { options, timeClues } = context;
   if (options.time !== undefined) return findTime(columns, timeClues);
-  // Several columns make up the time only if the table has no place for the others.
+  // If each column of the file fits a column of the table, none are joined to form the time.
   const hasPlaceForAll =
     hasOrder(context) &&
     columns.length === slots.length &&
@@ -285,7 +293,7 @@ function areRowNumbers(
   slots: readonly Slot[],
   named: ReadonlyMap<FileColumn, Slot>,
 ): boolean {
-  // A footer may have text in that column.
+  // Half of the values suffice, since a footer may have text in the column of row numbers.
   if (heading !== '' || profile.integers * 2 < profile.values) return false;
   const unnamed = others.filter((column) => !named.has(column));
   const hasNamedTime = [...named.values()].some(({ role }) => role === 'time');
@@ -295,7 +303,8 @@ function areRowNumbers(
   // The integers may be the timestamps, or the file may have no header at all.
   if (holdsTimes(profile) || others.some((column) => column.heading === '')) return false;
   if (!hasNamedTime && !unnamed.some((column) => holdsTimes(column.profile))) return false;
-  // A column list may begin with a column for them.
+  // If the statement's column list does not begin with the timestamp, it may have a column for the
+  // row numbers. They are then skipped only if the other columns fill the list.
   return slots[0]?.role === 'time' || others.length >= slots.length;
 }
 

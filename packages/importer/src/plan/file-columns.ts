@@ -37,7 +37,7 @@ export interface TimeSource {
   readonly clockDigits?: number | undefined;
   /** What follows the time of day: AM or PM, or an offset. */
   readonly suffix?: FileColumn | undefined;
-  /** In place of those two, the further columns of a pattern, or those of a bare hour. */
+  /** Replaces `clock` and `suffix`: the further columns for `pattern`, or for `hasBareHour`. */
   readonly others?: readonly FileColumn[] | undefined;
   readonly pattern?: TimePattern | undefined;
   /** `others` has the hour as a number, and perhaps the minute and the second. */
@@ -133,7 +133,7 @@ export function columnNamed(
   const withUnit = columns.filter(
     ({ heading }) => looseName(withoutUnit(heading)) === looseName(name),
   );
-  // Of `p (kW)` and `p (bar)`, `p` names neither.
+  // A name without its unit must be unambiguous: `p` matches neither of `p (kW)` and `p (bar)`.
   if (withUnit.length === 1 && looseName(name) !== '') return withUnit[0]!;
   const known = columns.map((column) => column.name).join(', ');
   throw new ImportError(

@@ -1,4 +1,7 @@
-/** The columns that may complete a time, although their values alone do not show it. */
+/**
+ * Finds the *finer forms* of a time: the time with further columns, such as an hour or
+ * milliseconds, whose values alone do not show that they belong to it.
+ */
 import type { CsvRecord } from '../read/record-reader.ts';
 import { fieldKind } from '../values/field-kind.ts';
 import { TimePattern } from '../values/time-pattern.ts';
@@ -10,7 +13,10 @@ import { belongsElsewhere, halfOfDay, isHour, isMilliseconds, timesOfDay } from 
 /** The columns of a time, and how sure their meaning is. */
 export interface PossibleTime {
   readonly time: TimeSource;
-  /** A column may mean something else. It can then be suggested, but is never taken unasked. */
+  /**
+   * One of the columns may mean something else. Such a time is suggested to the user, but never
+   * chosen automatically.
+   */
   readonly isDoubtful: boolean;
   /** Only the option `time_format` can say how it is read. */
   readonly needsPattern?: boolean;
@@ -23,7 +29,7 @@ const HOUR_FORMAT = 'YYYY MM DD HH24';
 const LAST_HOUR = 24;
 const LAST_MINUTE = 59;
 const MIN_VALID_SHARE = 0.9;
-/** Further columns of times of day are no longer near the date. */
+/** Only this many columns of times of day are tried, those nearest to the date. */
 const MAX_CLOCKS = 3;
 const EXAMINED_ROWS = 20;
 
@@ -48,7 +54,10 @@ export function finerTimes(
   return [...finer, ...withMilliseconds(finest, free, sample)];
 }
 
-/** Whether the joined fields of some first row are a time. A date that is written with its midnight takes no second clock. */
+/**
+ * Whether the joined fields are a valid time in any of the first rows. That fails, for example, if
+ * a time of day is appended to a date that is already written with `00:00`.
+ */
 function isReadable(time: TimeSource, sample: readonly CsvRecord[]): boolean {
   return sample.slice(0, EXAMINED_ROWS).some(({ fields }) => {
     const field = fieldOf(time, fields) ?? '';
@@ -56,7 +65,7 @@ function isReadable(time: TimeSource, sample: readonly CsvRecord[]): boolean {
   });
 }
 
-/** `20240304,093500`. */
+/** Adds a time of day without separators, as in `20240304,093500`. */
 function withDigitClock(
   { source, clock }: TimeSource,
   free: readonly FileColumn[],
@@ -69,7 +78,8 @@ function withDigitClock(
     const isNeighbour = Math.abs(column.index - source.index) === 1;
     if (naming === 'denied' || (naming !== 'plain' && !isNeighbour)) continue;
     const digits = digitClockOf(column, sample);
-    // Without a plain name, only the spelling tells such a clock from a reading.
+    // Unless the column is named like a time of day, its digits must show that it is no
+    // measurement.
     if (digits === undefined || (!digits.isEvident && !isClockName(column.heading))) continue;
     finer.push({
       time: { source, clock: column, clockDigits: digits.count },
@@ -92,7 +102,7 @@ function withHour(
   return [{ time: { source, others, hasBareHour: true }, isDoubtful: false }];
 }
 
-/** `Year,Month,Day,Hour,Min`. */
+/** Adds the minute, and perhaps the second, to `Year,Month,Day,Hour`. */
 function withMinute(
   { source, others = [], pattern }: TimeSource,
   free: readonly FileColumn[],
@@ -130,7 +140,7 @@ function withUnreadClock(time: TimeSource, free: readonly FileColumn[]): Possibl
   return [{ time: { source: time.source, others }, isDoubtful: true, needsPattern: true }];
 }
 
-/** A column named `ms` may also be a duration. */
+/** Adds a column of milliseconds. That is always doubtful, since `ms` may also be a duration. */
 function withMilliseconds(
   time: TimeSource,
   free: readonly FileColumn[],
@@ -156,7 +166,10 @@ function partsAfterHour(
   return parts;
 }
 
-/** Whether a column has integers from 0 to `last`. A day with a change of clocks may exceed that. */
+/**
+ * Whether a column has integers from 0 to `last`. A few may be larger, as on a day when clocks
+ * change.
+ */
 function staysWithin(column: FileColumn, last: number, sample: readonly CsvRecord[]): boolean {
   const { index, profile } = column;
   if (profile.integers < profile.pointNumbers || profile.hasNegative) return false;

@@ -51,7 +51,10 @@ export interface ImportJob extends FileBytes {
   readonly target: ImportTarget;
   readonly options: ImportOptions;
   readonly database: Database;
-  /** The session's zone: that of times for which neither the file nor an option names one, and of those shown. */
+  /**
+   * The session's zone. Times are shown in it, and are read in it unless the file or an option
+   * names another.
+   */
   readonly zone: TimeZone;
   /** The time of `now` in the file. */
   readonly nowMs: number;
@@ -65,9 +68,15 @@ export interface ImportJob extends FileBytes {
 export interface ImportPlan {
   readonly file: TableFile;
   readonly fileColumns: readonly FileColumn[];
-  /** Those that the table lacks and the first rows leave out. A later row with such a value is refused. */
+  /**
+   * The file's columns that the table lacks and that are empty in the first rows. A later row with
+   * a value in one of them is refused.
+   */
   readonly vacantColumns: readonly FileColumn[];
-  /** Empty unless position has decided for some column. No line may then have the table's names in another order. */
+  /**
+   * All bindings if some column was matched only by position, and otherwise empty. The import then
+   * stops at a line that has the table's names in another order, since that may be the real header.
+   */
   readonly bindingsByPosition: readonly Binding[];
   /** Empty if the file has no rows. */
   readonly columns: readonly PlannedColumn[];

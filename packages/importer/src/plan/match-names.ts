@@ -4,13 +4,16 @@ import { distinctName, looseName, signedName, sqlName, withoutUnit } from '../re
 import type { FileColumn } from './file-columns.ts';
 import type { TableColumn } from './table-schema.ts';
 
-/** A spelling of a heading, and the same spelling of a table's column. */
+/** Two functions that normalize a file's heading and a table's column name for comparison. */
 type Comparison = readonly [
   ofFile: (column: FileColumn) => string,
   ofTable: (name: string) => string,
 ];
 
-/** The closest first, so that `Temp` and `temp` may both exist. `Temp (°C)` matches `temp_c` and `temp`. */
+/**
+ * The strictest comparison comes first, so that a table may have both `Temp` and `temp`. Under the
+ * looser ones, `Temp (°C)` matches `temp_c` and `temp`.
+ */
 const COMPARISONS: readonly Comparison[] = [
   [({ heading }) => heading, String],
   [({ heading }) => distinctName(heading), String],
@@ -49,7 +52,10 @@ export function matchNames<Slot extends TableColumn>(
   return named;
 }
 
-/** Whether a table's column is that of the same heading with the other sign. A position must not decide for it. */
+/**
+ * Whether a table's column is named like the heading with the opposite sign, such as `p_minus` for
+ * `P+`. The two must not be matched by position.
+ */
 export function isOtherHeading({ heading }: FileColumn, slot: TableColumn | undefined): boolean {
   const own = looseSignedName(heading);
   if (slot === undefined || own === looseName(heading)) return false;
@@ -59,7 +65,10 @@ export function isOtherHeading({ heading }: FileColumn, slot: TableColumn | unde
   return looseSignedName(slot.name) === opposite;
 }
 
-/** Points out the headings whose columns could as well be those of a similar heading. */
+/**
+ * Returns a note for each heading whose column has a name that also fits similar headings, as `p`
+ * fits both `P+` and `P-`.
+ */
 export function lostHeadingNotes(named: ReadonlyMap<FileColumn, TableColumn>): string[] {
   const doubtful = [...named].filter(
     ([{ heading, name, formerName }, slot]) =>

@@ -1,4 +1,7 @@
-/** Makes sure that columns do not go by position while some line has the table's names in another order. */
+/**
+ * Guards the matching of columns by position. If a line that was not taken as the header has the
+ * table's names in another order, values would go into the wrong columns, so the import stops.
+ */
 import { ImportError, shown } from '../import-error.ts';
 import { filledWidth } from '../read/lines.ts';
 import { indexOfName } from '../read/names.ts';
@@ -55,7 +58,7 @@ function checkLine(
     const binding = bindings[bindingOf(heading) ?? -1];
     return binding === undefined || binding.role === 'time' ? [] : [{ at, binding }];
   });
-  // A single name, as in `temp,Celsius`, is only a remark.
+  // A line with only one of the table's names and no time, such as `temp,Celsius`, is a remark.
   const hasTime = headings.some((heading) => bindingOf(heading) === 0 || isTimeName(heading ?? ''));
   if (named.length + Number(hasTime) < 2) return;
   const misplaced = named.find(({ at, binding }) => at !== binding.source.index);

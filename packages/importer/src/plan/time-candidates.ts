@@ -7,7 +7,7 @@ import { finerTimes, type PossibleTime } from './finer-times.ts';
 import { isEvent, isSecondary } from './time-names.ts';
 import { clockOf, halfOfDay, timeInNumbers } from './time-parts.ts';
 
-/** One way to time the rows. */
+/** One possible choice of the columns that make up the timestamp. */
 export interface TimeCandidate extends PossibleTime {
   /** The time of an earlier candidate, if this one adds a time of day or a fraction to it. */
   readonly coarser: TimeSource | undefined;
@@ -18,7 +18,10 @@ export interface TimeCandidate extends PossibleTime {
  * like a time, and any other `number` counts only with the option `time_unit`.
  */
 type Content = 'instant' | 'day' | 'epoch' | 'number';
-/** What its name suggests: `time` is named, `updated_at` is secondary, and `x` is unnamed. */
+/**
+ * What a column's name suggests: `time` is named, `updated_at` is secondary (the time of something
+ * other than the reading), and `x` is unnamed.
+ */
 type Naming = 'named' | 'secondary' | 'unnamed';
 type Kind = `${Naming} ${Content}`;
 
@@ -27,12 +30,12 @@ const RANKS: readonly (readonly Kind[])[] = [
   ['named instant'],
   ['named day'],
   ['named epoch'],
-  // A date is a time whatever its name, so a secondary name counts against it.
+  // Dates are times whatever their name, so a name such as `updated_at` only lowers their rank.
   ['unnamed instant'],
   ['secondary instant'],
   ['unnamed day', 'named number'],
   ['secondary day'],
-  // A number may be a serial number, so even a secondary name counts for it.
+  // Numbers may be serial numbers, so even a name such as `updated_at` raises their rank.
   ['secondary epoch'],
   ['unnamed epoch'],
   ['secondary number'],
@@ -67,7 +70,7 @@ export function timeCandidates(
   return candidates;
 }
 
-/** Whether a candidate is this date with what is surely its time of day. */
+/** Whether a candidate consists of `date` and a column that is certainly its time of day. */
 export function completes({ coarser, isDoubtful }: TimeCandidate, date: TimeSource): boolean {
   return !isDoubtful && coarser?.source === date.source;
 }

@@ -18,7 +18,7 @@ export interface TimeChoice extends TimeSource {
 export interface TimeClues extends TrialColumns {
   readonly sample: readonly CsvRecord[];
   readonly options: ImportOptions;
-  /** The table exists, and has no place for the columns that are offered. */
+  /** The table exists, and has no columns of its own for the file's columns that are offered. */
   readonly areUnplaced?: boolean;
 }
 
@@ -37,7 +37,7 @@ export function findTime(offered: readonly FileColumn[], clues: TimeClues): Time
   if (chosen === undefined) return undefined;
   const trial = new TimeTrial(sample, clues);
   for (const rival of candidates.slice(1)) {
-    // A clock for which the table has no column can only be part of the time.
+    // If the table has no column for a time of day, that can only be stored as part of the time.
     const isNeeded =
       clues.areUnplaced === true && chosen.coarser === undefined && completes(rival, chosen.time);
     const isBetter =
@@ -50,7 +50,10 @@ export function findTime(offered: readonly FileColumn[], clues: TimeClues): Time
   return { ...chosen.time, notes: notesOn(chosen, candidates, offered) };
 }
 
-/** Throws ImportError if a time that only its place has chosen loses rows that other columns would keep. */
+/**
+ * Checks a timestamp that was chosen only by its position. Throws ImportError if it loses rows that
+ * other columns would keep.
+ */
 export function checkPlacedTime(time: TimeSource, clues: TimeClues): void {
   const { columns, sample, options } = clues;
   checkAgainst(time, timeCandidates(columns, sample, options), new TimeTrial(sample, clues));
@@ -74,14 +77,17 @@ function checkAgainst(
   );
 }
 
-/** Whether a rival has more times and the clearer name. It then wins even if devices explain the difference. */
+/**
+ * Whether a rival has more distinct times and a clearer name than the time chosen so far. It then
+ * wins even if several devices would explain the repeats of the chosen time.
+ */
 function hasBetterName(rival: TimeCandidate, time: TimeSource, trial: TimeTrial): boolean {
   const other = rival.time.source;
   const chosen = time.source;
   if (rival.isDoubtful || other === chosen) return false;
   // Numbers without a word for time in their name can win only by the rows that they keep.
   if (!other.profile.isDate && !isTimeName(other.heading)) return false;
-  // With tags, fewer different times may keep more rows.
+  // With tags, a time with fewer distinct values may still keep more rows, so check the rows first.
   if (trial.keptRows(rival.time) < trial.keptRows(time)) return false;
   const otherTimes = trial.distinctTimes(rival.time);
   const chosenTimes = trial.distinctTimes(time);

@@ -13,7 +13,7 @@ const SECONDARY =
   /\b(?:updat|modif|creat|insert|receiv|upload|export|import|ingest|sync|install|calibrat|expir|(?:end|until)\b)|更新|修改|创建|入库|上传|结束/i;
 /** When a row was last corrected. */
 const REVISION = /\b(?:updat|modif|revis|correct|chang|edit)|更新|修改/i;
-/** What many rows belong to. */
+/** Words for a group of rows. A name such as `batch_time` is not the time of a single reading. */
 const GROUP = /\b(?:batch|session|run|job|shift|file|query|report)\b/i;
 const SAMPLE = /\b(?:sample|measure(?:ment)?|observation|obs|reading|event)\b/i;
 const DEVICE =
@@ -35,7 +35,10 @@ export const PART_NAMES = {
 export const MILLISECONDS_NAME =
   /^(?:(?:time|ts|zeit)[ _]?)?[([]?(?:ms|msecs?|millis?|millitm|milli ?se[ck](?:onds?|unden?|s)?|毫秒)[)\]]?$/i;
 
-/** How surely a name denotes the time of each row: `_start`, `start_time`, `sample_time`, `time`. */
+/**
+ * How surely a name denotes the time of each row. Examples, from `none` to `plain`: `_start`,
+ * `start_time`, `sample_time`, `time`.
+ */
 export const Certainty = { none: 0, weak: 1, likely: 2, plain: 3 } as const;
 
 /** One of `Certainty`. */
@@ -87,7 +90,10 @@ export function isNumberName(heading: string): boolean {
   return /\b(?:id|n[or]|num(?:ber)?|code|unit|address)\b|编号/i.test(spaced(heading));
 }
 
-/** Whether a name denotes a time of day: `clock` does plainly, `local clock` in part, and `run time` denies it. */
+/**
+ * How clearly a name denotes a time of day: `clock` is `plain`, `local clock` is `partial`, and
+ * `run time` is `denied`, because it names something else.
+ */
 export function clockNaming(heading: string): 'plain' | 'partial' | 'none' | 'denied' {
   const words = spaced(heading);
   if (NOT_CLOCK.test(words)) return 'denied';

@@ -58,7 +58,7 @@ export function timeInNumbers(columns: readonly FileColumn[]): TimeSource | unde
     parts.push(part);
   }
   if (parts.length < DATE_PARTS) return undefined;
-  // The date alone would give the rows of a day one time.
+  // Another column has times of day. Without it, all rows of a day would get the same timestamp.
   if (parts.length === DATE_PARTS && columns.some(hasTimesOfDay)) return undefined;
   const format = Object.keys(PART_NAMES).slice(0, parts.length).join(' ');
   return { source: parts[0]!, others: parts.slice(1), pattern: new TimePattern(format) };
@@ -110,7 +110,10 @@ export function halfOfDay(
   );
 }
 
-/** The column with the time of day of a date. `07:45` may also be a duration, so its values do not suffice. */
+/**
+ * Finds the column with the time of day for a date. A value such as `07:45` may also be a duration,
+ * so the column's name or position must support it.
+ */
 export function clockOf(date: FileColumn, columns: readonly FileColumn[]): FileColumn | undefined {
   // If dates repeat, something else must tell the rows apart.
   const needsClock = date.profile.hasEqualNeighbours;

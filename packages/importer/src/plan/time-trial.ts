@@ -1,3 +1,12 @@
+/**
+ * Compares the time that is chosen so far with a *rival*, another candidate for the timestamp. A
+ * table keeps one row per timestamp, so a time with repeated values loses rows.
+ *
+ * For example, of 12 different readings, `time` has each value twice and `received_at` has 12
+ * values. So `time` keeps 6 rows and its rival keeps 12. If a column `site` tells each pair apart,
+ * the rows come from two devices, and `time` stays. Otherwise the user must choose, because `time`
+ * is clearly named as the time of the reading. A vaguer name, such as `analyzer_time`, would yield.
+ */
 import type { CsvRecord } from '../read/record-reader.ts';
 import { partsOf, type FileColumn, type TimeSource } from './file-columns.ts';
 import { completes, type TimeCandidate } from './time-candidates.ts';
@@ -14,18 +23,30 @@ export interface TrialColumns {
   readonly keys: readonly FileColumn[];
 }
 
-/** A few repeated times, as when clocks go back, are no reason to take another column. */
+/**
+ * A rival must keep this many times as many rows. A few repeated times, as when clocks go back, are
+ * no reason to take another column.
+ */
 export const MIN_GAIN = 1.1;
-/** A rival that also loses rows must keep this many times as many. */
+/** Replaces `MIN_GAIN` for a rival that also loses rows. */
 const MIN_PARTIAL_GAIN = 1.5;
-/** With devices, nearly every row has its own device and time. */
+/**
+ * Devices explain a time's repeats if, with their column as a tag, the time keeps this share of the
+ * rows that its rival keeps.
+ */
 const MIN_DEVICE_SHARE = 0.98;
-/** A column that is named like a device needs less, since devices also send copies and corrections. */
+/**
+ * The share for a column that is named like a device. It is lower, since devices also send copies
+ * and corrections.
+ */
 const MIN_NAMED_DEVICE_SHARE = 0.75;
-/** Rows are sent again or corrected about this often at most. Under a time that keeps fewer, they are different readings. */
+/**
+ * The most versions of one reading that copies and corrections plausibly explain. If more rows
+ * share a time on average, they are taken as different readings.
+ */
 const MAX_VERSIONS = 3;
 
-/** Counts the rows that a table would keep of some rows under each time, and judges what it would lose. */
+/** Counts how many of the given rows a table would keep under each time, and judges the losses. */
 export class TimeTrial {
   readonly #rows: readonly CsvRecord[];
   readonly #columns: readonly FileColumn[];
@@ -38,12 +59,12 @@ export class TimeTrial {
     this.#keys = keys;
   }
 
-  /** The different times, whatever their tables. */
+  /** The number of distinct values of a time, regardless of the rows' tables. */
   distinctTimes(time: TimeSource): number {
     return this.#keys.length === 0 ? this.keptRows(time) : this.#groups(partsOf(time), []).size;
   }
 
-  /** A table keeps one row for each time. */
+  /** The number of rows that would be stored: one for each table and distinct time. */
   keptRows(time: TimeSource): number {
     const kept = this.#kept.get(time) ?? this.#keptWith(time, []);
     this.#kept.set(time, kept);
@@ -51,18 +72,20 @@ export class TimeTrial {
   }
 
   /**
-   * More rows alone do not decide: devices that report at the same `time` may each have their own
-   * `updated_at`, and so may the corrections of one reading.
+   * Decides between a time and its rival. Keeping more rows is not enough for the rival to win:
+   * devices that report at the same `time` may each have their own `updated_at`, and so may the
+   * corrections of one reading.
    */
   verdict(time: TimeSource, rival: TimeCandidate): Verdict {
     const kept = this.keptRows(time);
     const rivalKept = this.keptRows(rival.time);
     if (rivalKept === 0 || rivalKept < kept * MIN_GAIN) return 'stays';
-    // The added column gains nothing, so the rival counts only without it.
+    // The rival is a finer form of another candidate, but keeps no more rows than that one, which
+    // is judged separately.
     if (rival.coarser !== undefined && rivalKept <= this.keptRows(rival.coarser)) return 'stays';
     // A date without its clock is incomplete, whatever else tells the rows apart.
     if (completes(rival, time)) return 'yields';
-    // The rows repeat under either time, so neither is their own.
+    // If the rival has many repeats too, it is no unique time either, and needs a larger gain.
     const repeatsToo = rivalKept * MIN_GAIN < this.#timedRows(rival.time);
     if (repeatsToo && rivalKept < kept * MIN_PARTIAL_GAIN) return 'stays';
     if (this.#hasDevices(time, rival.time)) return 'stays';
@@ -103,10 +126,12 @@ export class TimeTrial {
   /** Whether, with these columns as tags, a time keeps about as many rows as its rival. */
   #tellApart(columns: readonly FileColumn[], time: TimeSource, rival: TimeSource): boolean {
     const kept = this.#keptWith(time, columns);
-    // A column that merely changes with the rival tells few rows apart.
+    // If many rows still share a time and these tags, the columns do not identify devices. They may
+    // merely change together with the rival.
     if (kept * MAX_VERSIONS < this.#timedRows(time)) return false;
     const isNamed = columns.some(({ heading }) => isDeviceName(heading));
-    // A device that is the same in nearly all rows explains nothing.
+    // The lower share applies only if the devices separate many rows. A device that is the same in
+    // nearly all rows does not explain the repeats.
     const explainsMost = kept >= this.keptRows(time) * MIN_PARTIAL_GAIN;
     const share = isNamed && explainsMost ? MIN_NAMED_DEVICE_SHARE : MIN_DEVICE_SHARE;
     return kept >= this.#keptWith(rival, columns) * share;
@@ -121,11 +146,13 @@ export class TimeTrial {
     const isLabel = isText || isNamed || isNumberName(heading);
     if (!isLabel && !isClear) return false;
     const devices = this.#groups([], [column]).size;
-    // A constant would only lend its name to the other labels, such as a column of remarks.
+    // A constant column tells no rows apart. If it is named like a device, it would still earn the
+    // lower share in `#tellApart` for other labels, such as a column of remarks.
     if (devices === 1) return false;
     const recurs = devices * 2 <= this.#rows.length;
     if (recurs && isLabel) return true;
-    // Otherwise it may be a reading or a row's number, unless most of its values occur at one time.
+    // Any other column may hold readings or row numbers. It counts as a device only if it has at
+    // most twice as many values as there are rows with one time.
     let mostAtOnce = 0;
     for (const rows of this.#groups(partsOf(time), []).values())
       mostAtOnce = Math.max(mostAtOnce, rows);
@@ -161,7 +188,10 @@ export class TimeTrial {
   }
 }
 
-/** Whether a row has each part of a time. A footer has words in its place. */
+/**
+ * Whether a row has each part of a time. The first part must look like one, which excludes a
+ * footer's words.
+ */
 function hasTime(fields: CsvRecord['fields'], parts: readonly FileColumn[]): boolean {
   return parts.every(({ index }, at) => {
     const field = fields[index] ?? '';

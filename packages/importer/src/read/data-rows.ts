@@ -10,7 +10,7 @@ import type { Layout } from './layout.ts';
 import { filledWidth, isComment, isEmptyRecord, isValue, titleOf } from './lines.ts';
 import { brokenRecord, absentRecord, type CsvRecord } from './record-reader.ts';
 
-/** The rows under a header whose columns are not the layout's. */
+/** A part of the file whose header has other columns than the layout, or another order. */
 interface Section {
   readonly header: CsvRecord;
   readonly width: number;
@@ -107,7 +107,7 @@ export class DataRows {
     return isShifted ? shiftedRecord(header) : header;
   }
 
-  /** A row may also begin with `#`. */
+  /** Whether a line is a comment. A row of data may also begin with `#`, so the values decide. */
   #isComment(record: CsvRecord): boolean {
     if (!isComment(record)) return false;
     const { fields } = record;
@@ -130,11 +130,13 @@ export class DataRows {
     this.#section = isAsLayout ? undefined : { header, width, columns };
   }
 
-  /** A short row that is returned as it is will be refused. */
+  /**
+   * Fills up a short row with NULLs. One that cannot be padded stays short, and is refused later.
+   */
   #padded(record: CsvRecord, width: number): CsvRecord {
     const { length } = record.fields;
     if (length >= width || record.isBroken || this.#firstHeader === undefined) return record;
-    // Such a line is a footer, or has another separator.
+    // A line with a single field that is not a time is a footer, or has another separator.
     if (length === 1 && !isTimeKind(fieldKind(record.fields[0]!))) return record;
     this.#shortRows++;
     this.#firstShortLine ??= record.line;

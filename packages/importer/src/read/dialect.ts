@@ -38,7 +38,8 @@ export function detectDialect(
     options.separator !== undefined || expectedWidth === 1
       ? [base.separator]
       : SEPARATORS.filter((one) => one === ',' || text.includes(one));
-  // A carriage return may also be part of a quoted value, so it competes like the separators do.
+  // A lone carriage return may be a line end or part of a quoted value, so both readings are
+  // scored.
   const mayBeReturn = isReturnFirst && loneReturns * 4 >= occurrences(text, '\n');
   const newlines: Dialect['newline'][] = mayBeReturn ? ['\n', '\r'] : ['\n'];
   const mayEscape = options.escape === undefined && text.includes('\\"');
@@ -65,7 +66,10 @@ function recordsOf({ text, isWhole }: TextSample, dialect: Dialect): CsvRecord[]
   return [...reader.push(text), ...(isWhole ? reader.end() : [])];
 }
 
-/** The number of fields that the data rows have, and how much the records of that width look like data. `weightOf` scales each record's part in that. */
+/**
+ * Returns the number of fields that the data rows have, and a score for how much the records of
+ * that width look like data. `weightOf` scales what each record adds to the score.
+ */
 export function usualWidth(
   records: readonly CsvRecord[],
   expectedWidth?: number,

@@ -1,4 +1,4 @@
-/** The lines that may be a header, and what each shows by itself. */
+/** Finds the lines that may be a header, and describes each without comparing it to the others. */
 import { mentionsZone } from '../time/header-hints.ts';
 import { fieldKind, hintsAtTime, isTimeName } from '../values/field-kind.ts';
 import { filledWidth, isComment, isValue, startsWithDigit } from './lines.ts';
@@ -6,42 +6,45 @@ import { withoutUnit } from './names.ts';
 import type { CsvRecord } from './record-reader.ts';
 import type { RowShape } from './row-shape.ts';
 
-/** The words of a heading of times, apart from those that mean time or date. */
+/** Words that the time column's heading may have besides those for "time" or "date". */
 const TIME_QUALIFIER = /^(?:and|und|&|\/|stamp|local|utc)$/i;
 /** Headings of row numbers. */
 const COUNTER_NAME =
   /^(?:#|n|n[or]\.?|num(?:ber)?|id|idx|index|row|line|rec(?:ord)?|seq|scan|序号)$/i;
 const TIME_OF_DAY = /^\d\d?:\d\d/;
-/** What a line of units has over the times. */
+/** What a line of units may have in the time column. */
 const TIME_UNIT = /^[([]?(?:units?|einheit|单位|utc|[mun]?s|sec|-|yyyy.*|dd.mm.*|hh:mm.*)?[)\]]?$/i;
 const UNIT = /^[([]|[°%/²³]|^(?:[mkM]?(?:Wh?|V|A|Pa|Hz|bar)|hPa|[CFK]|[mck]?m|pp[mb]|-)$/;
 
-/** What is known before the header is. */
+/** What is known about a file before its header is chosen. */
 export interface HeaderClues {
   readonly shape: RowShape;
-  /** The columns up to the last that the rows fill. */
+  /** The number of columns, up to the last one in which the rows have values. */
   readonly filled: number;
   /** Looks up a heading among the columns of the table, if that exists. The timestamp is 0. */
   readonly tableColumnOf: (heading: string | null) => number | undefined;
 }
 
-/** A line as the header. */
+/** One way to read a line as the header. */
 export interface HeaderCandidate {
-  /** It has a field for the first column, even if the line lacks it. */
+  /** The line's fields. If `isShifted`, an empty field is inserted for the first column. */
   readonly record: CsvRecord;
   /** The line has no field for the first column, as when R writes row numbers. */
   readonly isShifted: boolean;
-  /** The different words over the columns that the rows fill, apart from times and row numbers. */
+  /** The number of distinct text headings of filled columns, except for times and row numbers. */
   readonly names: number;
-  /** Those of its headings that the table has, apart from its timestamp. */
+  /** How many of the table's columns, other than the timestamp, the line names. */
   readonly tableNames: number;
-  /** The heading over the times means time, or is the name of the table's timestamp. */
+  /** The time column's heading has a word for time, or is the name of the table's timestamp. */
   readonly namesTime: boolean;
-  /** It is one such as `Stamp` or `created_at`. */
+  /** The time column's heading only suggests a time, as `Stamp` and `created_at` do. */
   readonly hintsAtTime: boolean;
-  /** It ends a column before the rows do, and the row numbers have a heading that is not meant for them. */
+  /**
+   * The headings seem to lie one column too far left: they end before the rows do, and the column
+   * of row numbers has a heading that does not suit row numbers.
+   */
   readonly isDisplaced: boolean;
-  /** It has a date, a time, or a label such as `Site:` or `Time zone`. */
+  /** The line has a date, a time, or a label such as `Site:` or `Time zone`. */
   readonly isLikeTitle: boolean;
   readonly isLikeUnits: boolean;
 }
@@ -84,7 +87,7 @@ export function candidateOf(record: CsvRecord, clues: HeaderClues): HeaderCandid
     names,
     tableNames: new Set(tableColumns).size,
     namesTime: isTimeName(overTimes) || tableColumnOf(overTimes) === 0,
-    // `Exported at` begins a title.
+    // A heading of several words, such as `Exported at`, is more likely the start of a title.
     hintsAtTime: hintsAtTime(overTimes) && wordsOf(overTimes).length === 1,
     isDisplaced:
       shape.hasRowNumbers && filledWidth(record) < filled && !COUNTER_NAME.test(fields[0] ?? '#'),
@@ -93,7 +96,10 @@ export function candidateOf(record: CsvRecord, clues: HeaderClues): HeaderCandid
   };
 }
 
-/** The table's names that a line has. A single one, as in `sensor,temp`, is only a remark. */
+/**
+ * Returns how many of the table's columns a line names. The count is 0 unless the line has two such
+ * names, or one and a heading for the time: `sensor,temp` is more likely a remark than a header.
+ */
 export function knownNames({ tableNames, namesTime }: HeaderCandidate): number {
   return tableNames + Number(namesTime) >= 2 ? tableNames : 0;
 }
@@ -130,7 +136,10 @@ export function isLikeRow(candidate: HeaderCandidate): boolean {
   return !namesTime && !hints && knownNames(candidate) === 0 && record.fields.some(isValue);
 }
 
-/** Whether the times are under `Date and time (UTC)`, but not under `Export date` or `Date:`. */
+/**
+ * Whether the time column's heading consists only of words for a time. `Date and time (UTC)` does,
+ * but `Export date` and `Date:` do not.
+ */
 export function hasTimeHeading({ record }: HeaderCandidate, { timeColumn }: RowShape): boolean {
   const heading = record.fields[timeColumn] ?? '';
   const isOfTime = (word: string): boolean =>
@@ -138,13 +147,19 @@ export function hasTimeHeading({ record }: HeaderCandidate, { timeColumn }: RowS
   return isTimeName(heading) && wordsOf(heading).every(isOfTime);
 }
 
-/** Whether a line is no prose: it has single words, or `Start time` rather than `Time series of hall 2`. */
+/**
+ * Whether a line is worded like a header and not like prose: each field is a single word, or the
+ * time column has a short heading such as `Start time` (but not `Time series of hall 2`).
+ */
 export function isTerse({ record }: HeaderCandidate, { timeColumn }: RowShape): boolean {
   const overTimes = wordsOf(record.fields[timeColumn] ?? '');
   return isListOfWords(record) || (overTimes.length <= 2 && isTimeName(overTimes.at(-1) ?? ''));
 }
 
-/** Whether the heading over the times is the line's only name of the table, and that of another column. */
+/**
+ * Whether the line's only match with the table is in the wrong place: it stands above the times,
+ * but names a column other than the timestamp.
+ */
 export function misplacesColumn(
   { record, tableNames }: HeaderCandidate,
   clues: HeaderClues,
@@ -156,7 +171,7 @@ export function misplacesColumn(
   return column !== 0 && column !== timeColumn && !isTimeName(heading);
 }
 
-/** A line that lacks its first field, with that field. */
+/** Inserts an empty first field into a header line that lacks one. */
 export function shiftedRecord(record: CsvRecord): CsvRecord {
   const { fields, line, isBroken } = record;
   return { fields: [null, ...fields.slice(0, filledWidth(record))], line, isBroken };
@@ -189,14 +204,14 @@ function shiftedCandidate(record: CsvRecord, clues: HeaderClues): HeaderCandidat
   const headings = record.fields.slice(0, filledWidth(record));
   if (headings.length !== filled - 1 || isComment(record)) return undefined;
   if (!headings.every((heading) => fieldKind(heading) === 'text')) return undefined;
-  // Its names are in their places already.
+  // The line lacks its last heading instead of its first, so it must not be shifted.
   if (lacksLastName(headings, shape)) return undefined;
   const candidate = { ...candidateOf(shiftedRecord(record), clues), isShifted: true };
   if (knownNames(candidate) === filled - 1) return candidate;
   if (candidate.isLikeTitle) return undefined;
-  // Rows may have names in place of numbers.
+  // The unnamed first column may label the rows with text instead of numbers.
   if (hasTimeHeading(candidate, shape) && shape.hasRowNames) return candidate;
-  // Without a telling name, the line could as well be a title.
+  // Without a clear heading for the time, the line could be a title, so require row numbers.
   if (!shape.hasRowNumbers) return undefined;
   const isTimeNamed = candidate.namesTime || candidate.hintsAtTime;
   return isTimeNamed || knownNames(candidate) > 0 || isListOfWords(record) ? candidate : undefined;

@@ -35,11 +35,11 @@ export class HeaderColumns {
   /** Whether a record among the data is a header. */
   isHeader(record: CsvRecord): boolean {
     const { fields } = record;
-    // This settles nearly every row.
+    // Fast path for nearly every row: a key field that begins with a digit is data.
     const code = fields[this.#layout.keyColumn]?.charCodeAt(0) ?? 0;
     if (code >= ZERO && code <= NINE) return false;
     if (record.isBroken || fields.length < 2) return false;
-    // Names may be numbers, such as those of channels.
+    // A value marks a row of data, unless it is a known column name, such as a channel's number.
     const isNew = (field: string | null): boolean => !this.#columnsByName.has(nameOf(field));
     if (fields.some((field) => DIGITS_AND_MARKS.test(field ?? '') && isNew(field))) return false;
     if (fields.some((field) => isValue(field) && isNew(field))) return false;
@@ -47,13 +47,16 @@ export class HeaderColumns {
     const names = namesOf(record).filter((name) => name !== '');
     if (names.length < 2) return false;
     const known = names.filter((name) => this.#columnsByName.has(name) && !isValue(name)).length;
-    // Prose may mention some of the columns.
+    // A comment may mention some of the columns, so it is a header only if it names them all.
     if (isComment(record) && !isComment(this.#first)) return known === this.#layout.width;
     if (known * 2 > names.length) return true;
     return names.some((name) => name === this.#keyName || PLAIN_TIME_NAME.test(name));
   }
 
-  /** Adds the new columns of a header. One without the key column is of another table, and adds none. */
+  /**
+   * Adds the new columns of a later header. A header that lacks the key column belongs to another
+   * table, and adds none.
+   */
   extend(header: CsvRecord): void {
     const columns = this.columnsOf(header);
     if (!columns.includes(this.#layout.keyColumn)) return;
@@ -81,7 +84,7 @@ export class HeaderColumns {
   }
 }
 
-/** The headings of a line, as those of different headers are compared. */
+/** The headings of a line, normalized for comparison with those of other headers. */
 export function namesOf({ fields }: CsvRecord): string[] {
   return fields.map(nameOf);
 }

@@ -1,4 +1,14 @@
-/** Reads the sample under each plausible header, and counts what becomes of its lines. */
+/**
+ * Reads the sample once under each plausible header, and counts the rows that would be kept and the
+ * lines that would be refused. Each such reading is a *trial*, and `header.ts` chooses among them.
+ *
+ *     Site,Hall 2
+ *     time,temp
+ *     2024-01-31 08:00,21.5
+ *
+ * Here lines 1 and 2 each get a trial. Both keep the same rows, and line 2 wins because it names
+ * the time column.
+ */
 import type { ImportOptions } from '../options.ts';
 import {
   annotates,
@@ -19,11 +29,11 @@ import { indexOfName } from './names.ts';
 import type { CsvRecord } from './record-reader.ts';
 import type { RowShape } from './row-shape.ts';
 
-/** A line of names below more rows than these is part of the data. */
+/** A line with more rows than this above it is part of the data, and not tried as the header. */
 const MAX_ROWS_ABOVE = 3;
-/** More lines in a run that have a value in the key column are rows, however unlike the others. */
+/** A run of more `dated` lines than this counts as rows, even if they are unlike the others. */
 const MAX_DATED_TITLES = 8;
-/** Of a long preamble, so many candidates at each end are tried. */
+/** In a long preamble, only this many candidates at its start and at its end are tried. */
 const TRIED_AT_EACH_END = 32;
 
 /**
@@ -31,13 +41,13 @@ const TRIED_AT_EACH_END = 32;
  * the header of short rows, or a title that contains separators.
  */
 export type Fit =
-  /** It is no wider than the rows. */
+  /** The header is no wider than most rows. */
   | 'exact'
-  /** It is wider, as are some rows. */
+  /** The header is wider than most rows, but some rows have its width. */
   | 'longRows'
-  /** It is wider, and has a heading of times or a name of the table. */
+  /** The header is wider, but names the time column or a column of the table. */
   | 'named'
-  /** It is wider, and only its wording speaks for it. */
+  /** The header is wider, and only its wording (`isTerse`) or the option `header` supports it. */
   | 'terse';
 
 /** What becomes of the sample under one header, or under none. */
@@ -54,16 +64,19 @@ export interface Trial {
   readonly refusedLines: number;
   /** The first of these that is evidently a header, or a later header whose rows would be refused. */
   readonly refusedHeader: HeaderCandidate | undefined;
-  /** The line above is a header, for which this one has units or a translation. */
+  /** This line has only the units or a translation of a header directly above it. */
   readonly isSubheading: boolean;
-  /** A blank line separates it from the titles. */
+  /** A blank line separates the header from the titles above it. */
   readonly isAfterGap: boolean;
 }
 
 /** A line at the beginning of the sample. */
 interface Line {
   readonly record: CsvRecord;
-  /** A `dated` line has a value in the key column, but is otherwise unlike the rows. A `label` has units or the like. */
+  /**
+   * A `row` is typical of the data. A `dated` line has a value in the key column, but is otherwise
+   * unlike the rows, so it may be a title. A `label` has units or the like.
+   */
   kind: 'row' | 'dated' | 'label' | 'other';
   readonly candidates: readonly HeaderCandidate[];
 }
@@ -104,14 +117,16 @@ export class HeaderTrials {
     const firstDated = this.#lines.findIndex(({ kind }) => isTimed(kind));
     const trials: Trial[] = [];
     for (const { candidate, at } of atBothEnds(plausible)) {
-      // It takes a list of names to make titles of the dated lines above it.
+      // Choosing this line would discard the dated lines above it as titles. That is not justified
+      // if the line itself looks like a damaged row.
       if (firstDated >= 0 && at > firstDated && isLikeRow(candidate)) continue;
       const fit = this.#fitOf(candidate, at, header === true);
       if (fit !== undefined) trials.push(this.#try(candidate, at, fit));
     }
-    // A header above all rows keeps as many as no header does, and explains its own line.
+    // A header above all rows keeps as many rows as a reading without a header, and also accounts
+    // for its own line. So the trial without a header is not needed.
     if (trials.some(({ skippedRow }) => skippedRow === undefined)) return trials;
-    // The promised header may consist of numbers or dates.
+    // The option `header` says that there is one, although it may consist of numbers or dates.
     if (header === true && this.#lines[0]?.kind !== 'other') return this.#ofFirstLine();
     return [...trials, this.#try(undefined, -1, 'exact')];
   }
@@ -122,19 +137,22 @@ export class HeaderTrials {
     if (first === undefined) return [this.#try(undefined, -1, 'exact')];
     const shifted = first.candidates.filter(({ isShifted }) => isShifted);
     const candidates = [candidateOf(first.record, this.clues), ...shifted];
-    // A line that is too short for the rows can only be the shifted one.
+    // A line with too few fields for the rows can only be a header that lacks its first field.
     if (shifted.length > 0 && first.record.fields.length < this.clues.filled) candidates.shift();
     return candidates.map((candidate) => this.#try(candidate, 0, 'exact'));
   }
 
-  /** Undefined for a line that its width or its place rules out. */
+  /**
+   * Undefined if the line's width or position rules it out as the header. `isPromised`: the option
+   * `header` says that the file has one.
+   */
   #fitOf(candidate: HeaderCandidate, at: number, isPromised: boolean): Fit | undefined {
     const { shape } = this.clues;
     const width = filledWidth(candidate.record);
-    // R writes nothing between the header and the rows.
+    // Shifted headers come from R, which writes the first row directly below the header.
     if (candidate.isShifted && !isTimed(this.#lines[at + 1]?.kind)) return undefined;
     if (width <= shape.fields) return 'exact';
-    // Such a line describes the file or another table.
+    // A wider line that is like a title, or misplaces a name, describes the file or another table.
     if (candidate.isLikeTitle || misplacesColumn(candidate, this.clues)) return undefined;
     if (this.#headsOtherTable(at)) return undefined;
     if (this.#longWidths.has(width)) return 'longRows';
@@ -189,7 +207,8 @@ export class HeaderTrials {
     if (hasHeader) return fields.some(startsWithDigit);
     if (fields.length < 2) return false;
     if (startsWithDigit(fields[shape.keyColumn] ?? null)) return true;
-    // Times that only a pattern reads may be words.
+    // A time that needs `time_format` may begin with a word, so any line of the usual width may be
+    // a row.
     return fields.length === shape.fields && (!shape.hasTimes || fields.some(startsWithDigit));
   }
 
@@ -216,7 +235,8 @@ export class HeaderTrials {
       } else if (isRepeated(record, header)) {
         isOwnTable = true;
       } else if (columns?.isHeader(record) === true) {
-        // A later header without the key column is that of another table, and a title has no later parts.
+        // The rows below a later header do not count if that header lacks the key column, and so
+        // belongs to another table. Nor do they if the header on trial looks like a title.
         const hasKey = header!.isShifted || columns.columnsOf(record).includes(keyColumn);
         isOwnTable = hasKey && !header!.isLikeTitle;
         if (!isOwnTable) refusedHeader ??= candidates[0];

@@ -17,7 +17,7 @@ export interface HeaderChoice {
   readonly doubt: string | undefined;
 }
 
-/** More is better. */
+/** Scores a trial. A higher number, or true, is better. */
 type Criterion = (trial: Trial) => number | boolean;
 
 /** A criterion that a file without a header does not meet. */
@@ -43,7 +43,7 @@ const EVIDENCE: readonly Criterion[] = [
   ({ refusedLines }) => -refusedLines,
 ];
 
-/** How files tend to be written. */
+/** Tie-breakers for trials with equal `EVIDENCE`, taken from how files are usually written. */
 const CUSTOMS: readonly Criterion[] = [
   ({ fit }) => fit === 'longRows',
   ({ fit }) => fit === 'exact',
@@ -66,7 +66,8 @@ export function chooseHeader(trials: readonly Trial[], clues: HeaderClues): Head
 function isBetter(later: Trial, best: Trial): boolean {
   const lead = compare(later, best, EVIDENCE) || compare(later, best, CUSTOMS);
   if (lead !== 0) return lead > 0;
-  // Of two equal lines, the second has units, unless a blank line sets the first apart as a title.
+  // In a tie the earlier line wins, since the later one probably has units. But a blank line
+  // between them marks the earlier one as a title.
   return later.isAfterGap && later.header?.record.line !== best.header?.record.line;
 }
 
@@ -100,7 +101,7 @@ function refusedHeaderDoubt(
   const { header, refusedHeader } = best;
   const rival = trials.find((trial) => trial.header === refusedHeader);
   if (refusedHeader === undefined || rival?.skippedRow === undefined) return undefined;
-  // Most rows precede that line, so it does not head the file.
+  // If most rows precede the refused line, it is not the file's header, and there is no doubt.
   if (rival.rows * 2 < best.rows) return undefined;
   const isAsEvident =
     header !== undefined &&
@@ -109,14 +110,16 @@ function refusedHeaderDoubt(
   return isAsEvident ? undefined : rowAboveText(rival.skippedRow.line, refusedHeader, header);
 }
 
-/** Another line has the same claim to be the header, and has the names in another order. */
+/**
+ * Another line has equal evidence for being the header, and has the same names in another order.
+ */
 function orderDoubt(best: Trial, trials: readonly Trial[]): string | undefined {
   const { header } = best;
   if (header === undefined) return undefined;
   for (const trial of trials) {
     const other = trial.header;
     if (other === undefined || other.record.line === header.record.line) continue;
-    // A second line with the same names is no annotation.
+    // A line with the same names holds neither units nor a translation, so ignore `isSubheading`.
     if (compare({ ...trial, isSubheading: false }, best, EVIDENCE) !== 0) continue;
     const moved = movedHeading(header, other);
     if (moved === undefined) continue;

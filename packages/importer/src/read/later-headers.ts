@@ -5,7 +5,11 @@ import { namesOf } from './header-columns.ts';
 import { findLayout, type Layout } from './layout.ts';
 import type { CsvRecord } from './record-reader.ts';
 
-/** The layout under the first header. A later part with more rows would make the first look like titles. */
+/**
+ * Returns the layout under the file's first header. `findLayout` alone may choose a later header
+ * that has more rows, and skip the first part as titles. So the lines above its choice are searched
+ * again for a header of the same table.
+ */
 export function firstLayout(
   records: readonly CsvRecord[],
   options: ImportOptions,
@@ -23,7 +27,10 @@ export function firstLayout(
     : layout;
 }
 
-/** The station's data or a summary may also precede the readings, but with other names or without their time. */
+/**
+ * Whether two headers belong to one table: most of their names are shared, and `row` has a time
+ * under one of those. This rules out a block of station data or a summary above the readings.
+ */
 function isSameTable(header: CsvRecord, row: CsvRecord, laterHeader: CsvRecord): boolean {
   const laterNames = new Set(namesOf(laterHeader).filter((name) => name !== ''));
   const names = namesOf(header);

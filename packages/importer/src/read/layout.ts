@@ -10,7 +10,7 @@ import { RowShape } from './row-shape.ts';
 export interface Layout {
   /** The number of columns, without empty ones at the end. */
   readonly width: number;
-  /** The columns up to the last in which a row of the usual length has a value. */
+  /** The number of columns, up to the last one in which a row of the usual length has a value. */
   readonly filled: number;
   readonly header: CsvRecord | undefined;
   /** The line of the header has no field for the first column; `header` has an empty one. */
@@ -23,9 +23,12 @@ export interface Layout {
   readonly skippedLines: readonly number[];
   /** All records before the data, apart from the header. */
   readonly preamble: readonly CsvRecord[];
-  /** Those of them that follow the header and have its columns. */
+  /** The records of `preamble` that follow the header and have a field for each filled column. */
   readonly units: readonly CsvRecord[];
-  /** Set if another layout is about as likely, and stores other values. It names the option that decides. */
+  /**
+   * An error message, if another layout is about as likely and would store other values. It names
+   * the option that decides.
+   */
   readonly doubt?: string | undefined;
 }
 

@@ -31,7 +31,10 @@ export const BROKEN_REASON =
 
 /** The characters of one row that are held in memory. */
 export const MAX_RECORD_LENGTH = 1 << 22;
-/** More than a table can have, since `ignore` may leave some out. CSV, whose columns all take space, has no limit. */
+/**
+ * More columns than a table can have, since `ignore` may leave some out. The rows of CSV need no
+ * such limit, because each of their columns takes space in the file.
+ */
 export const MAX_COLUMNS = 4096;
 
 /** A row that is refused. */

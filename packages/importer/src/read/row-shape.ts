@@ -9,7 +9,10 @@ import type { CsvRecord } from './record-reader.ts';
 const COUNTED_RECORDS = 1000;
 /** The rows with which other lines are compared. */
 const MODEL_ROWS = 20;
-/** A preamble may have more lines such as `From,2024-01-31` than a short file has rows. */
+/**
+ * A line such as `From,2024-01-31` counts less when the rows' width is determined, because a short
+ * file may have more such titles than rows.
+ */
 const KEY_VALUE_WEIGHT = 0.25;
 /** A date, though perhaps not a valid one. */
 const LIKE_DATE = /^\d+[-./]\w+[-./]\d/;
@@ -124,7 +127,10 @@ export class RowShape {
     return compared.filter(isValue).length * 2 < compared.length;
   }
 
-  /** Whether a line has a word in each other column where the rows have numbers, and there is one. */
+  /**
+   * Whether a line has words in all columns where the rows have numbers, apart from the time
+   * column. False if there is no such column.
+   */
   hasWordsForNumbers({ fields }: CsvRecord): boolean {
     const overNumbers = fields.filter(
       (_, column) => column !== this.timeColumn && this.#contents[column] === 'number',
@@ -132,7 +138,7 @@ export class RowShape {
     return overNumbers.length > 0 && overNumbers.every((field) => contentOf(field) === 'text');
   }
 
-  /** The columns up to the last in which one of these records has a value, if it has the usual width. */
+  /** The number of columns, up to the last one in which a record of the usual width has a value. */
   filledIn(records: readonly CsvRecord[]): number {
     let filled = 0;
     for (const record of records)
@@ -153,7 +159,10 @@ export class RowShape {
     return fieldKind(this.#models[0]!.fields[this.keyColumn]!) === 'epoch';
   }
 
-  /** A station's number may be as long as a time since 1970, so dates count first. */
+  /**
+   * Finds the time column. Dates are preferred, because a long station number may look like a time
+   * since 1970.
+   */
   #findTimes(
     columns: readonly (readonly (string | null)[])[],
   ): { readonly column: number; readonly kind: FieldKind } | undefined {

@@ -41,7 +41,10 @@ const FIXED: readonly (readonly [RegExp, string])[] = [
   [/\bGreenwich Standard Time\b/i, 'UTC'],
   [/\bSAST\b/i, '+02:00'],
 ];
-/** Names of several zones, or of a zone with or without its summer time. Those that are also words need capitals. */
+/**
+ * Names that fit several zones, or a zone with or without its summer time, each with its possible
+ * offsets in hours. Names that are also ordinary words match only in capitals.
+ */
 const AMBIGUOUS: readonly (readonly [RegExp, ...number[]])[] = [
   // Windows' names come first, since they contain the names of other zones.
   [/\b(?:GMT|British) (?:standard|daylight|summer)\b/i, 0],
@@ -121,7 +124,10 @@ export function hasWindowsZone(heading: string): boolean {
   return WINDOWS_ZONE.test(spaced(heading));
 }
 
-/** The zone in a title line such as `Time zone: UTC+1`. Without such a label, it may be that of the export's date. */
+/**
+ * The zone in a title line such as `Time zone: UTC+1`. The label is required, since a zone without
+ * one may apply only to the date of the export.
+ */
 export function zoneInTitle(text: string): StatedZone | undefined {
   const label = ZONE_LABEL.exec(text);
   if (label === null) return undefined;
@@ -133,7 +139,10 @@ export function zoneInTitle(text: string): StatedZone | undefined {
   return stated === undefined ? undefined : { ...stated, text };
 }
 
-/** Whether a title names a zone without a label, and not for a time of its own as `Exported at 08:00 UTC` does. */
+/**
+ * Whether a title names a zone without a label such as `Time zone`. A zone that belongs to a time
+ * in the title, as in `Exported at 08:00 UTC`, does not count.
+ */
 export function hasUnlabelledZone(title: string): boolean {
   const hasOwnTime = /(?<![\d+-])\d\d?:\d\d/.test(title);
   return !hasOwnTime && zoneInHeading(title) !== undefined;

@@ -32,8 +32,9 @@ export class KnownHour {
   }
 
   /**
-   * Learns the hour of a time that `read` has declined, if the previous one had it too. `readInFull`
-   * returns milliseconds since 1970, or NaN for a time that is more than that, as at a change of clocks.
+   * Takes a time that `read` has declined, and makes its hour the known one if the previous such
+   * time had the same hour. `readInFull` returns milliseconds since 1970, or NaN for a time that
+   * needs special handling, as at a change of clocks.
    */
   learn(text: string, readInFull: (text: string) => number): void {
     const prefix = text.slice(0, PREFIX_LENGTH);

@@ -180,7 +180,8 @@ function zoneOf(
     return { zone: given, zoneSource: 'option' };
   }
   if (stated?.zone !== undefined) {
-    // Unlike an offset, the session's zone also knows when clocks change.
+    // If the session's zone agrees with the stated offset at the first row, it is used instead,
+    // because it also knows when clocks change.
     if (stated.isInitialOffset === true && beginAlike(zone, stated.zone, profile, order))
       return { zone, zoneSource: 'session' };
     return { zone: stated.zone, zoneSource: 'header' };
@@ -225,7 +226,10 @@ function unusedZoneNotes(
   ];
 }
 
-/** Whether a region's winter offset is one that the header may mean. UTC is merely the default of many hosts. */
+/**
+ * Whether the header's ambiguous zone may mean `zone`, judging by its winter offset. UTC never
+ * qualifies, since it is merely the default of many hosts.
+ */
 function mayMean({ hours = [] }: StatedZone, zone: TimeZone, nearMs: number): boolean {
   const offsets = [0, 91, 182, 273].map((days) => zone.offsetMs(nearMs + days * MS_PER_DAY));
   return offsets.some((ms) => ms !== 0) && hours.includes(Math.min(...offsets) / 3_600_000);

@@ -34,7 +34,8 @@ export function decimalMarkOf(
   context: FormatContext,
 ): DecimalMark {
   const { options, separator } = context;
-  // The strings of JSON or of a workbook may come from several sources.
+  // The strings of JSON or of a workbook may come from several sources, so they may mix decimal
+  // marks unless the option `decimal` is set.
   const isStrict = options.decimal !== undefined || separator !== undefined;
   return { decimal: decimalOf(profile, name, context), isStrict };
 }

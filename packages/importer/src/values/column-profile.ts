@@ -81,14 +81,17 @@ export class ColumnProfile {
   ambiguousNumber: Example | undefined;
   /** A declared decimal with more digits than a double keeps. */
   longDecimal: Example | undefined;
-  /** The first value such as `980 W` or `(12)`, and their lead over the other text that was examined. */
+  /**
+   * The first number with a unit or other marks, such as `980 W` or `(12)`. `markedLead` is the
+   * count of such values minus that of the other text that was examined.
+   */
   firstMarked: Example | undefined;
   markedLead = 0;
   /** From the option `units`. Numbers with a unit then count as numbers. */
   unit: string | undefined;
-  /** With `unit`: another one that the file states for its bare numbers. */
+  /** Only with `unit`: a different unit that the file states for numbers that have none. */
   statedUnit: string | undefined;
-  /** The times that the file stores as such, and the first date beside them that is text. */
+  /** The number of values that the file stores as times, and the first date that it has as text. */
   storedTimes = 0;
   firstDateText: Example | undefined;
   readonly numberStrings = new NumberStrings();

@@ -106,7 +106,8 @@ export class NumberConverter implements Converter {
     if (!Number.isFinite(stored))
       return { reason: `${shown(literal)} is too large for ${typeName(this.#type)}` };
     if (keepsDigits(literal, stored, this.#type === SqlType.FLOAT)) return value;
-    // The column held such an integer before the import, so the import must not round it.
+    // The column could store this integer exactly before the import widened it, so refuse to round
+    // it.
     if (this.#isWidened && exactInteger(literal) !== undefined)
       return { reason: `${shown(literal)} would be rounded, since the column has become DOUBLE` };
     this.reduced++;

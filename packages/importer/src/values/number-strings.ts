@@ -8,7 +8,7 @@ const FIXED_POINT = /^-?\d+\.(\d+)$/;
 
 /** The strings of one column that could be read as numbers. */
 export class NumberStrings {
-  /** The first whose number is printed otherwise, such as `1.10`, `12E3` or `+49`. */
+  /** The first string that would print differently as a number, such as `1.10`, `12E3` or `+49`. */
   #unusual: Example | undefined;
   #first: string | undefined;
   #hasOthers = false;

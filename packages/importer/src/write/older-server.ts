@@ -37,7 +37,7 @@ const ROW_ERRORS: ReadonlySet<unknown> = new Set([
   ErrorCode.TSC_INVALID_TABLE_ID_LENGTH,
   ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE,
 ]);
-/** Begins the detail of an error of some vgroups only. */
+/** Matches the detail of an error from a statement that failed in only some of its vgroups. */
 const STORED_IN_PART = /^(\d+) of \d+ rows are stored/;
 
 /** Stores the valid rows, in statements of up to `maxSqlBytes`. */
@@ -73,7 +73,8 @@ function* sqlRowsOf({ set, isByTags, omitted, tagTypes }: ImportedRows): Generat
     let target = qualifiedName({ db, name });
     let [firstNames, firstValues]: string[][] = [[], []];
     if (supertable !== undefined && isByTags)
-      // Only the hint after `into` counts, but any clause may come first. Releases before 0.4.0 skip it.
+      // The server reads the hint only directly after `into`. Every clause has it, because any of
+      // them may become the first of a statement. Releases before 0.4.0 ignore it.
       target = `/*+ by_tags */ ${target} using ${qualifiedName({ db, name: supertable })} (${tagList.join()}) tags (${literals.join()})`;
     else if (supertable !== undefined) {
       // Unlike USING, this form refuses a name that belongs to a table outside the supertable.
@@ -125,7 +126,8 @@ class Inserts {
       this.#countDiscarded(rows.length - (await this.#insert(rows)));
     } catch (error) {
       if (!ROW_ERRORS.has(errorCodeOf(error))) throw error;
-      // Rows that the statement stored in part are harmless to send again, but will count as discarded.
+      // The failed statement may have stored some rows. Sending them again is harmless, but they
+      // will then count as discarded, so they are subtracted here.
       this.#countDiscarded(-Number(STORED_IN_PART.exec(detailOf(error))?.[1] ?? 0));
       if (rows.length === 1)
         return void this.#refusals.push({ reason: causeOf(error), rows: [rows[0]!.position] });
@@ -151,7 +153,8 @@ class Inserts {
       if (this.#head === PLAIN || !lacksRules(cause)) throw cause;
       if (!this.#mayBePlain)
         throw new ImportError('the option overwrite needs release 0.4.0 on all dnodes', { cause });
-      // Only the count is lost, so an upgrade need not stop imports.
+      // A plain insert stores the same rows, and only loses the count of discarded ones. So imports
+      // go on while a cluster is being upgraded.
       this.#head = PLAIN;
       this.#discarded = undefined;
       return this.#insert(rows);

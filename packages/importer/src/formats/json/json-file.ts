@@ -21,7 +21,10 @@ interface Members {
   readonly storedAs: (StoredAs | undefined)[];
 }
 
-/** A row takes a field for every key of the file, however few it has itself. */
+/**
+ * Bounds a batch by its fields, because each row gets a field for every key of the file, however
+ * few keys it has itself.
+ */
 const MAX_BATCH_FIELDS = 1 << 20;
 
 /** JSON with one object for each row. Its columns are the keys of the sample and of earlier passes. */

@@ -64,14 +64,15 @@ export function kindOfFormat(code: string): NumberKind {
 
 /** The date or time that a number of days stands for. */
 export function timeField(days: number, kind: NumberKind, countsFrom1904: boolean): string {
-  // A format may hide the date of a full timestamp. The day number 1 is 24:00.
+  // A `clock` format may hide the date of a full timestamp, so only values below 2 are times of
+  // day. That includes 1, which is 24:00.
   if (kind === 'duration' || (kind === 'clock' && days < 2))
     return (days < 0 ? '-' : '') + clockField(Math.round(Math.abs(days) * MS_PER_DAY), MS_DIGITS);
   if (!countsFrom1904 && Math.floor(days) === FALSE_LEAP_DAY) return '1900-02-29';
   const isBeforeLeapDay = !countsFrom1904 && days >= 1 && days < FALSE_LEAP_DAY;
   const ms = excelMs(isBeforeLeapDay ? days + 1 : days, countsFrom1904);
   const date = dateField(Math.floor(ms / MS_PER_DAY));
-  // Another column may have the time of day.
+  // Midnight is left out, so that the date can be joined with a time of day from another column.
   return msOfDay(ms) === 0 ? date : `${date} ${clockField(msOfDay(ms), MS_DIGITS)}`;
 }
 

@@ -13,7 +13,7 @@ const LETTERS = 26;
 export class SheetRows implements XmlHandler {
   /** The complete rows, which the caller removes. */
   readonly records: OpenRecord[] = [];
-  /** The caller must settle these before it removes rows. */
+  /** The caller must call `times.settle()` before it removes rows from `records`. */
   readonly times: ShownTimes;
   /** The fields of the longest row so far. */
   width = 0;
@@ -44,7 +44,7 @@ export class SheetRows implements XmlHandler {
   open(element: string, attributes: () => Attributes): void {
     if (element === 'sheetData') this.#isInData = true;
     else if (element === 'mergeCell') this.#addMerged(attributes()['ref'] ?? '');
-    // The anchor of a button also has an element `row`.
+    // Elements named `row` also occur outside `sheetData`, as in the anchor of a button.
     if (!this.#isInData) return;
     if (element === 'c') this.#startCell(attributes());
     else if (element === 'row') this.#startRow(attributes());
@@ -115,7 +115,8 @@ export class SheetRows implements XmlHandler {
     const { formats, countsFrom1904 } = this.#workbook;
     const { kind, showsFraction } = formats[Number(this.#cell['s'] ?? 0)] ?? GENERAL;
     const value = Number(text);
-    // Excel writes 21.1 as 21.100000000000001. Other programs write integers that no double holds.
+    // Excel writes 21.1 as 21.100000000000001, so fractions are printed anew. Integers keep their
+    // text, since other programs write some that no double holds.
     if (kind === 'number')
       return this.#setField(/^-?\d+$/.test(text) ? text : String(value), 'number');
     this.#setField(timeField(value, kind, countsFrom1904), 'time');

@@ -8,7 +8,7 @@ import { timeField, type NumberKind } from './cell-values.ts';
 
 /** A time whose format hides its milliseconds. */
 export interface CoarseTime {
-  /** The row and the place that receive its field. */
+  /** The fields of the time's row. Rounding replaces the one at `column`. */
   readonly fields: (string | null)[];
   readonly column: number;
   readonly days: number;
@@ -16,9 +16,12 @@ export interface CoarseTime {
 }
 
 const SECONDS_PER_DAY = MS_PER_DAY / 1000;
-/** Two times within a second that are this far apart are two readings, not one with different noise. */
+/**
+ * Two times that round to the same second but are this far apart are separate readings, so their
+ * column is not rounded.
+ */
 const MIN_READING_GAP_MS = 10;
-/** Closer ones are readings too, if more than this share of the rows have them. */
+/** Closer times also prevent rounding, if more than this share of a column's times are such. */
 const MAX_NOISY_SHARE = 0.1;
 
 /** Rounds the times of one sheet, except in the columns where rows would then collide. */
@@ -34,7 +37,10 @@ export class ShownTimes {
     this.#countsFrom1904 = countsFrom1904;
   }
 
-  /** Its field must have the exact time. */
+  /**
+   * Queues a time for `settle`. Its field must hold the exact time, which stays if it is not
+   * rounded.
+   */
   add(time: CoarseTime): void {
     if (this.#exactColumns.has(time.column)) return;
     if (!this.#waiting.has(time.column)) this.#waiting.set(time.column, []);
