@@ -102,7 +102,9 @@ export class SessionTable {
     return false;
   }
 
-  /** Random too, because the protocol's secret has only 32 bits. */
+  /**
+   * The process id is random too, because the protocol's 32-bit secret alone is too easy to guess.
+   */
   #unusedPid(): number {
     const pid = randomInt(1, INT32_END);
     return this.#entries.has(pid) ? this.#unusedPid() : pid;

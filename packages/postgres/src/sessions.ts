@@ -39,7 +39,10 @@ export interface SessionsOptions {
 const LOGIN_TIMEOUT_MS = 20_000;
 /** How long running statements may continue after `close`. */
 const CLOSE_GRACE_MS = 10_000;
-/** Under a small limit, a pool that opens all its connections at once must still learn why some fail. */
+/**
+ * The lowest limit on concurrent logins. With a small `maxConnections`, a pool that opens all its
+ * connections at once must still get far enough to be told why some are refused.
+ */
 const MIN_LOGINS = 32;
 
 /** An entry of the package, for a thread without the listener. See `createPostgresServer`. */

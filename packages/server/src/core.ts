@@ -29,7 +29,7 @@ import { Settings } from './settings/settings.ts';
 import type { Shutdown } from './shutdown.ts';
 import { spillFolderOf } from './memory/memory-limit.ts';
 
-/** The dnode, and what it stands on. */
+/** The dnode, and the settings and resources that it depends on. */
 interface Base {
   /** taos.cfg, as read at the start. */
   readonly config: Config;
@@ -53,7 +53,9 @@ interface Base {
   readonly transferRuns: Map<number, TransferProgress>;
 }
 
-/** What a service can choose from. Each names its choice in its parameter's type. */
+/**
+ * Everything that services may depend on. Each service lists what it uses in its parameter's type.
+ */
 export interface Core extends Base {
   readonly coordinator: Coordinator;
   readonly coordinatorOptions: CoordinatorOptions;

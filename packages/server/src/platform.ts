@@ -57,7 +57,7 @@ export interface Resources {
   trimHeaps(): void;
 }
 
-/** Where work runs besides the server's own thread, and the care of that thread. */
+/** Starts the server's other threads, and watches its own. */
 export interface Threads {
   startEngines(options: EnginesOptions): Promise<EngineClient>;
   startMerges(pool: ResourcePool, logger: Logger): MergeThreads;

@@ -21,7 +21,7 @@ export async function openCluster(
     password,
     program: 'taosdump',
     dialect: 2,
-    // A dump has the expired history in the states of its rollups.
+    // Expired rows must not fail a dump, which keeps their history as the states of rollups.
     missingHistory: 'warning',
     tls: tlsOf(connection),
     onUnreachable: (endPoint, error) =>

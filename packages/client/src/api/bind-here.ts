@@ -14,7 +14,8 @@ export async function bindHere(
   { hasMarks }: { readonly hasMarks: boolean },
 ): Promise<Uint8Array> {
   const statement = new BoundStatement(sql, values);
-  // Without marks, a comparison with `tbname` cannot be made exact, and dialect 3 looks none up.
+  // Unless the text marks its bound values, a comparison with `tbname` cannot be made exact.
+  // Passing dialect 3 skips the lookup of those names, which only dialect 2 needs.
   const dialect = hasMarks ? undefined : 3;
   await statement.resolveNames({ catalog: catalogOf(client), db: client.db, dialect });
   return statement.toBytes({ hasMarks });

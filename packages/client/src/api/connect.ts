@@ -33,7 +33,8 @@ export async function connect(
   url: string | readonly string[],
   options: ConnectOptions = {},
 ): Promise<Connection> {
-  // Writers read times here, and statements on the server, so both must keep one zone.
+  // Writers parse times in the client, while the server parses those in statements. Both must use
+  // the same zone, even if the server's zone changes later.
   const client = new SqlClient({ ...clientOptionsOf(url, options), keepsZone: true });
   try {
     const welcome = await client.connect();

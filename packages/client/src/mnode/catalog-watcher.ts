@@ -88,7 +88,7 @@ export class CatalogWatcher {
     try {
       await this.#fetch(NO_POSITION, signal);
     } catch (error) {
-      // The listeners have left meanwhile, as when the local mnode is elected.
+      // An abort means that the last listener has left, as when the local mnode becomes the leader.
       if (!signal.aborted) throw error;
     }
   }
@@ -112,7 +112,8 @@ export class CatalogWatcher {
     const news = await this.#finder.call(catalogCalls.changes, request, { signal });
     this.apply(news);
     if (signal.aborted) return;
-    // Below `Level.cacheLeases`, no rename relies on the end of a lease.
+    // An mnode below `Level.cacheLeases` grants no lease, and its renames do not wait for one to
+    // end. The default duration can then safely count from now instead of from `sentAt`.
     if (news.leaseMs === undefined) this.#events.onUpToDate(clock.monotonic() + CACHE_LEASE_MS);
     else this.#events.onUpToDate(sentAt + news.leaseMs);
   }

@@ -97,7 +97,8 @@ export class MnodeClient implements MnodeService {
     // cheaper for the mnode than hashing the password.
     if (this.#users.wasVerified(user, password)) {
       const present = await this.user(user).catch((error: unknown) => {
-        // A second search for the leader would only double the wait.
+        // If the leader is unreachable, the call below would search for it again and double the
+        // wait.
         if (error instanceof NetworkError || isLeaderChangeError(error, true)) throw error;
         return undefined; // recurs below, as a failed login
       });

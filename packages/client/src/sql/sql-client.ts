@@ -73,7 +73,9 @@ export interface SqlClientOptions
    * must name one.
    */
   readonly dialect: SqlDialect | undefined;
-  /** Without `timezone`, keeps the zone that the server has at `connect`, whatever it has later. */
+  /**
+   * If `timezone` is not set, keeps the server's zone as of `connect`, even if that changes later.
+   */
   readonly keepsZone?: boolean;
   readonly onUnreachable?: UnreachableListener;
   /** Default: the user's. */
@@ -91,7 +93,7 @@ export interface SqlSettings extends RetrySettings {
 /** The values of a statement's placeholders. */
 export interface BoundSettings {
   readonly values: BoundValues;
-  /** The statement with the values in it, for a dnode that does not take them apart. */
+  /** Returns the statement with the values filled in, for a dnode that accepts only text. */
   readonly asText: () => Promise<Uint8Array>;
 }
 
@@ -145,7 +147,10 @@ export class SqlClient {
   readonly #transport: Transport;
   readonly #failover: Failover;
   readonly #connection: SqlConnection;
-  /** The dnodes of release 0.4.0. The heartbeat empties it, so that their upgrade is noticed. */
+  /**
+   * The endpoints of dnodes that accept no bound values (release 0.4.0). The heartbeat empties the
+   * set, so that their upgrade is noticed.
+   */
   readonly #takingOnlyText = new Set<string>();
   #db: string | undefined;
   #timezone: string | undefined;

@@ -35,7 +35,7 @@ export interface Reply {
   readonly chunks: AsyncGenerator<Buffer, void>;
 }
 
-/** Something other than a dnode of this release has refused a request, as for its path. */
+/** A refusal from something other than a dnode of this release, for example of an unknown path. */
 class RefusedRequest extends NetworkError {}
 
 /** Whether a request failed because its path is not served there. */

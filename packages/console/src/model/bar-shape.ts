@@ -1,7 +1,10 @@
-/** A result without times as bars: one for each row and number, under the row's keys. Pure. */
+/**
+ * Lays out a result without times as a bar chart. Each row gets one bar per numeric column, and is
+ * labelled with its key columns. Pure.
+ */
 import type { Column, Table } from './table.ts';
 
-/** One value. Its extent is in shares of the width that its column has. */
+/** The bar of one value. `start` and `length` are fractions of its column's width. */
 export interface Bar {
   readonly text: string;
   readonly start: number;
@@ -46,7 +49,7 @@ export function barsOf({ columns, rows }: Table, keys: readonly number[]): Bars 
 function barsOfColumn(column: Column, rows: number): (Bar | undefined)[] {
   const values = Array.from(column.numbers.subarray(0, rows));
   const finite = values.filter((value) => Number.isFinite(value));
-  // Halves, so that the range of the largest doubles is finite.
+  // All values are halved, so that the range does not overflow for the largest doubles.
   const low = Math.min(0, ...finite) / 2;
   const range = Math.max(0, ...finite) / 2 - low || 1;
   return values.map((value, row) => {

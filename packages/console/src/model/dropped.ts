@@ -18,7 +18,7 @@ export interface ListedChange {
   readonly user: string;
   /** Empty for a user who may not read the database. */
   readonly sql: string;
-  /** It has one of these counts. */
+  /** Only one of `rows` and `tables` is set. */
   readonly rows: number | undefined;
   readonly tables: number | undefined;
   /** ms since 1970. */

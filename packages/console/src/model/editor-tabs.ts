@@ -11,7 +11,7 @@ export interface EditorTab {
    * click may replace it.
    */
   readonly isGenerated: boolean;
-  /** Only a tab that a link opened has its own. The others share the page's. */
+  /** Set only for a tab that a link opened. Other tabs share the page's settings. */
   readonly settings?: QuerySettings;
 }
 
@@ -37,7 +37,10 @@ export function storedTabs({ list, activeId }: EditorTabs): StoredTab[] {
   );
 }
 
-/** The first tab is active, unless that of a link was: its reader may have had to log in again. */
+/**
+ * Restores the tabs, with the first one active. If a link's tab was active, it stays so, because
+ * the user may have had to log in again before seeing it.
+ */
 export function tabsOf(stored: readonly StoredTab[]): EditorTabs {
   const list = stored.map((tab, id): EditorTab => {
     if (typeof tab === 'string') return { id, text: tab, isGenerated: false };

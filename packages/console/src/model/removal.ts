@@ -78,7 +78,7 @@ function removalOfParsed(statement: Statement, sql: string, db?: string): Remova
   if (kind === 'alterDatabase') return removalInDatabase(statement);
   if (kind === 'dropVgroup' || kind === 'dropDnode') return { kind };
   if (kind === 'splitVgroup' || kind === 'balanceDatabase') return { kind: 'split' };
-  // With `into`, it only copies rows.
+  // `undo last into …` only copies rows, so it needs no confirmation.
   if (kind === 'undo' && statement.id === 'last' && statement.into === undefined)
     return { kind: 'undoLast' };
   if (kind === 'alterRollup') return { kind: 'other' };

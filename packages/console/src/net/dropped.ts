@@ -1,4 +1,7 @@
-/** Reads what can be undone. The server filters it, because a response may be too short for the whole list. */
+/**
+ * Reads the drops and changes that can be undone. The queries filter on the server, because the
+ * whole list may exceed a response's row limit.
+ */
 import {
   changesOf,
   droppedOf,
@@ -32,7 +35,7 @@ export async function findDrops(
   return dropsOf(droppedOf(rows), object);
 }
 
-/** Undefined for a user who has no right on its whole database. */
+/** Finds a change by its id. Undefined if the user has no right on the change's whole database. */
 export async function findChange(session: Session, id: number): Promise<ListedChange | undefined> {
   return changesOf(await queryRows(session, `${ALL} where id = ${id}`))[0];
 }

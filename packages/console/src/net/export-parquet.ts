@@ -13,7 +13,10 @@ const ARROW = 'application/vnd.apache.arrow.stream';
 /** The page handles clicks and shows the progress at least this often. */
 const SLICE_MS = 100;
 
-/** A read runs again, because the page has its computed numbers only to nine decimals. */
+/**
+ * Runs a reading statement again to get exact values, because the result on the page has computed
+ * numbers only to nine decimals.
+ */
 async function rowsToExport(result: RowsResult, signal: AbortSignal): Promise<TypedResult> {
   const { session, sql, dialect, table } = result;
   // Nothing else may run again: a subscription never ends, and a change would be repeated.
@@ -37,7 +40,10 @@ export async function exportParquet(
   return parquetFile(await rowsToExport(result, signal), afterBatch);
 }
 
-/** A timer would do, but browsers delay those of a background tab by a second or more. */
+/**
+ * Yields to the browser without a timer, since timers in a background tab are delayed by a second
+ * or more.
+ */
 function nextTask(): Promise<void> {
   const { port1, port2 } = new MessageChannel();
   return new Promise((resolve) => {

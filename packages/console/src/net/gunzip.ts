@@ -2,9 +2,12 @@
 import crc32 from 'crc-32';
 import { Gunzip } from 'fflate';
 
-/** fflate expands all that it gets at once, by a factor of up to 1,032. */
+/** Input is passed on in small pieces, because fflate expands each at once, up to 1,032-fold. */
 const PIECE_BYTES = 8192;
-/** A header's extra field takes up to half of this. Its name and comment have no limit of their own. */
+/**
+ * The limit for a gzip header. Its extra field takes up to half of this, and the format does not
+ * limit its name and comment.
+ */
 const HEADER_BYTES_MAX = 128 * 1024;
 /** The CRC-32 and the length of a member's content (RFC 1952, 2.3). */
 const TRAILER_BYTES = 8;
@@ -22,14 +25,20 @@ export async function* gunzip(chunks: AsyncIterable<Uint8Array>): AsyncGenerator
   decoder.end();
 }
 
-/** fflate skips trailers unread, but reports where each further member begins. This checks them there. */
+/**
+ * Adds the check of each member's trailer, which fflate skips. fflate reports where each further
+ * member begins, and the previous member's trailer lies just before that.
+ */
 class CheckedGunzip {
   readonly #gunzip = new Gunzip((content) => this.#addContent(content));
   readonly #output: Uint8Array[] = [];
-  /** A ring of the latest input. It reaches back over a header to the trailer before it. */
+  /** A ring buffer of the latest input, large enough for a header and the trailer before it. */
   readonly #recent = new Uint8Array(2 * HEADER_BYTES_MAX);
   #inputBytes = 0;
-  /** The input since fflate last passed on content, which it does for each piece outside a header. */
+  /**
+   * The input bytes since fflate last emitted content. It emits for every piece outside a header,
+   * so this measures the current header.
+   */
   #headerBytes = 0;
   /** `crc` and `length` are of its content so far, as signed 32-bit integers. */
   #member = { start: 0, crc: 0, length: 0 };
@@ -47,7 +56,10 @@ class CheckedGunzip {
     return this.#output.splice(0);
   }
 
-  /** The file is complete if a further member would begin exactly at its end. */
+  /**
+   * Checks the last member by feeding fflate the header of another. If the file is complete, that
+   * member begins exactly at the file's end.
+   */
   end(): void {
     this.#gunzip.push(PLAIN_HEADER);
     if (this.#member.start !== this.#inputBytes) throw new Error('unexpected end of file');

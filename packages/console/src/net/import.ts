@@ -79,7 +79,8 @@ async function writeRows(
     body: encode(rowImport, rows) as Uint8Array<ArrayBuffer>,
     signal,
   });
-  // The port itself refuses a login in JSON, and a proxy may send anything.
+  // Not every response is binary: the REST port refuses a login in JSON, and a proxy may send
+  // anything.
   if (answer.headers.get('Content-Type') !== BINARY_TYPE) throw await serverErrorOf(answer);
   const body = new Uint8Array(await answer.arrayBuffer());
   if (answer.ok) return decode(rowsImported, body);

@@ -31,7 +31,10 @@ const MISSING_TABLE_CODES: ReadonlySet<number> = new Set([
   ErrorCode.MND_INVALID_TABLE_NAME,
 ]);
 
-/** The result of reading one of the server's own tables, which has nothing until it is created. */
+/**
+ * Awaits a read of a table that the server creates itself. Returns no rows if the table or its
+ * database does not exist yet.
+ */
 export async function emptyUntilCreated<T>(reading: Promise<T[]>): Promise<T[]> {
   try {
     return await reading;

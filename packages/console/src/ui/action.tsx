@@ -28,7 +28,7 @@ export interface Field {
   /** An example, or what an empty field means. With `choices`, it is shown until the user has chosen. */
   readonly placeholder?: string;
   readonly isOptional?: boolean;
-  /** Whether the other values leave it a meaning. Default: always. */
+  /** Whether the field applies, given the values of the other fields. Default: always. */
   readonly isShown?: (values: Readonly<Record<string, string>>) => boolean;
 }
 
@@ -73,7 +73,7 @@ interface Props {
 
 const HIDDEN = '••••••';
 
-/** What keeps the dialog open after its statements have run. */
+/** The result and warnings of an action's statements. The dialog stays open to show them. */
 interface Performed {
   readonly table: Table | undefined;
   readonly warnings: readonly string[];

@@ -5,7 +5,8 @@ import { isLocal } from './local-client.ts';
 
 /**
  * Enforces `restDefaultPassword 0`: throws if root logs in from another host with the default
- * password. That is not the default, because it locks out dashboards and the clients of containers.
+ * password. The check is off by default, because it locks out dashboards and the clients of
+ * containers.
  */
 export function refuseDefaultPassword(request: IncomingMessage, { user, password }: Login): void {
   if (user !== ROOT_USER || password !== DEFAULT_PASSWORD || isLocal(request)) return;

@@ -59,7 +59,7 @@ async function runPanelQuery(
   if (result?.kind !== 'rows') return '';
   const points = new Datapoints(query, result.columns, result.precision);
   for await (const batch of result.batches) {
-    // The response has no mark for a cut, so the panel would lack series without a word.
+    // The response cannot mark a result as truncated, so fail instead of silently omitting series.
     if (points.rows + batch.rows > rowLimit)
       throw invalidOperation(
         `the result has more than ${rowLimit} rows`,

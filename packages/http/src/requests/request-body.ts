@@ -87,7 +87,10 @@ export class RequestBody {
     else freeBuffers([bytes]);
   }
 
-  /** An account would count nothing for less than a page, so most requests need none. */
+  /**
+   * Reads a body of less than a page, as most are. It opens no account, since that would count
+   * nothing for so few bytes.
+   */
   #readShort(length: number): Promise<Buffer> {
     const raw = this.#request.raw as RestRequest;
     return new Promise((resolve, reject) => {
@@ -146,7 +149,10 @@ export class RequestBody {
     });
   }
 
-  /** A body whose client has gone leaves the queue, where no limit on connections would count it. */
+  /**
+   * Awaits a step that may queue for memory, and aborts it if the client disconnects. Otherwise
+   * abandoned bodies would stay in the queue, where no limit on connections counts them.
+   */
   async #whileConnected<T>(step: Promise<T>): Promise<T> {
     const { socket } = this.#request.raw;
     const abort = (): void => this.#account?.abort(new TaosError(ErrorCode.TSC_QUERY_CANCELLED));

@@ -51,9 +51,9 @@ export interface AdapterParameters {
 
 const NO_ADAPTER_PARAMETERS: AdapterParameters = { sessionZone: undefined, hasObjects: false };
 
-/** Reads them from a request's URL. Throws 512 for an invalid value. */
+/** Reads `conn_tz` and `row_with_meta` from a URL. Throws error 512 for an invalid value. */
 export function adapterParametersOf(url = ''): AdapterParameters {
-  // Drivers send `req_id` with every request, and these rarely.
+  // Avoid parsing the query: drivers send `req_id` with every request, but rarely these two.
   if (!url.includes('conn_tz') && !url.includes('row_with_meta')) return NO_ADAPTER_PARAMETERS;
   const query = new URLSearchParams(url.slice(url.indexOf('?')));
   const zone = query.get('conn_tz') ?? '';
@@ -79,7 +79,7 @@ export function timeoutOf(url = ''): number | undefined {
 
 /** The value of `missing_history`, which also applies to every route that runs queries. Throws 512. */
 export function missingHistoryOf(url = ''): MissingHistory | undefined {
-  // Every statement asks, and few URLs have it.
+  // This runs for every statement and few URLs have the parameter, so avoid parsing the query.
   if (!url.includes('missing_history')) return undefined;
   const text = new URLSearchParams(url.slice(url.indexOf('?'))).get('missing_history');
   return text === null ? undefined : parseMissingHistory(text);

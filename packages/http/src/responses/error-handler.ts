@@ -1,4 +1,6 @@
-/** How the REST API reports a failure. Other protocols pass on to it what they do not know. */
+/**
+ * How the REST API reports a failure. Other protocols delegate the errors they do not know to it.
+ */
 import { ErrorCode, describeUnexpected, type Logger } from '@tdnode/common';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { responseFormatOf, type FormatSettings } from './response-format.ts';
@@ -11,7 +13,8 @@ export type ErrorHandler = (error: unknown, request: FastifyRequest, reply: Fast
 export function restErrorHandler(logger: Logger, settings?: () => FormatSettings): ErrorHandler {
   return (thrown, request, reply) => {
     const error = asTaosError(thrown);
-    // A disconnect ends a handler with errors of any kind.
+    // After a disconnect, a handler may fail with any kind of error, so that is not logged as a
+    // bug.
     if (error.code === ErrorCode.RPC_APP_ERROR && !reply.raw.destroyed)
       logger.error(
         'HTP',

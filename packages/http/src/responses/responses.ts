@@ -46,7 +46,10 @@ export function sendError(reply: FastifyReply, error: TaosError): void {
   );
 }
 
-/** TDengine 2.1's error bodies are recorded byte for byte, so only a request that names a dialect gets more. */
+/**
+ * The detail for an error's body. Only a request that names a dialect gets one, since other bodies
+ * must match those recorded from TDengine 2.1 byte for byte.
+ */
 function bodyDetailOf({ detail }: TaosError, url: string): string | undefined {
   return detail === undefined || !/[?&]dialect=/u.test(url)
     ? undefined

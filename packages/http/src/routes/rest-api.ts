@@ -44,8 +44,8 @@ import { adapterParametersOf, sqlParametersOf } from '../requests/sql-parameters
 import { refuseSubscribe } from '../requests/refuse-subscribe.ts';
 
 /**
- * Where TDengine's Grafana plug-in sends its queries. It ignores `truncated`, and only the lack of a
- * database and of parameters tells it from other clients.
+ * The URL to which TDengine's Grafana plug-in sends its queries. The plug-in ignores `truncated`,
+ * and can be recognized only by this exact URL, without a database or parameters.
  */
 const GRAFANA_URL = '/rest/sqlutc';
 
@@ -173,9 +173,10 @@ export class RestApi {
     const jsonLimit = isDriver ? driverRowLimit : rowLimit;
     const { logger, stallTimeoutMs = STALL_TIMEOUT_MS } = this.#options;
     const stream = new RowStream(response, this.#pool, format, {
-      // Clients stream CSV and Arrow, whereas they load JSON into memory.
+      // Only JSON is limited, because clients load it into memory, whereas they stream CSV and
+      // Arrow.
       rowLimit: format.contentType === JSON_TYPE ? jsonLimit : Infinity,
-      // No driver reads the mark of a truncated result.
+      // Drivers ignore `truncated`, so they get an error instead of a silently shortened result.
       failsAtLimit: isDriver,
       gzip: acceptsGzip(request.headers['accept-encoding']),
       stallTimeoutMs,
@@ -197,7 +198,8 @@ export class RestApi {
     try {
       await this.#authenticator.admit(request.raw, login);
     } catch (error) {
-      // The plugin expects 2.1.2's code for an unknown user; here it says only that one of the two is wrong.
+      // The Grafana plugin expects 2.1.2's code for an unknown user. Here that code means only that
+      // the user or the password is wrong.
       const isRefused = asTaosError(error).code === ErrorCode.RPC_AUTH_FAILURE;
       throw isRefused && request.path.startsWith('/grafana')
         ? new TaosError(ErrorCode.MND_INVALID_USER)

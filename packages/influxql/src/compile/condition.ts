@@ -114,8 +114,9 @@ function comparison({ operator: written, left, right }: Binary, scope: Condition
 }
 
 /**
- * Usually a slip: a value without its single quotes, as in `job = "node"`. As in InfluxDB, a name that
- * a series lacks is no empty string here. So it equals nothing, and differs only from a tag on its left.
+ * Compares two names. That is usually a value that lacks its single quotes, as in `job = "node"`.
+ * As in InfluxDB, a name that a series lacks does not count as the empty string here: `=` is then
+ * false, and `<>` is true only if the left side is a tag that the series has.
  */
 function namesComparison(operator: string, a: Value, b: Value): string {
   if (isNull(a)) return NEVER;

@@ -326,7 +326,10 @@ export const targetCalls = service('pipe', {
   read: pipeCall(struct({ layout, spans }), struct({ block, rest: spans })),
   /** The source has gone back in time, so it may give its ids to other tables. */
   forgetIds: pipeCall(nothing, nothing),
-  /** The time in ms from which its `max_size`, if it has one, has removed no row. A target of an earlier release lacks this call. */
+  /**
+   * The time in ms from which on the target's `max_size`, if it has one, has removed no rows. A
+   * target of an earlier release lacks this call.
+   */
   keptFrom: pipeCall(nothing, f64),
 });
 

@@ -69,8 +69,10 @@ export class Changes {
       for (const table of group.tables) this.#state.mark({ table, schema: layout, state: 'due' });
       await this.#defineGroup(group, { mode: 'fill' });
       if (!isWhole) continue;
-      // For a supertable that is `due`, the child tables that were dropped lately are compared too. One
-      // whose copy a successor has continued would get a second copy, although all its rows were sent.
+      // A supertable whose copy is complete is only marked `suspect`. With `due`, its recently
+      // dropped child tables would be compared too. If a new table of the same name has taken over
+      // the copy of one, the dropped table would get a second copy, although all its rows were
+      // sent.
       this.#state.mark({ table: layout, state: hasKeptCopy ? 'suspect' : 'due' });
       await this.#defineChildren(layout, hasKeptCopy ? EXISTING : { mode: 'fill' });
     }

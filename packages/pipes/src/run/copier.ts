@@ -109,8 +109,9 @@ export class Copier {
       for (const [uid, fate] of fates) {
         // The name will be free once the drop is copied. A restore has undone the drop instead.
         if (fate.kind === 'dropping' && options.isRestored !== true) continue;
-        // The holder has got its name back since the group was looked up, as by an undo. The table that
-        // wants the name stays held until it is looked up again, or it would get a second copy.
+        // The holder, whose copy has the wanted name, has got that name back at the source since
+        // the group was looked up, as by an undo. The table that wants the name stays `held` until
+        // it is looked up again; otherwise it would get a second copy.
         const hasReturned = fate.kind === 'exists' && wantedNames.get(uid) === fate.name;
         if (hasReturned && options.isDropped !== true) continue;
         holders.set(uid, { uid, exists: fate.kind === 'exists' });
@@ -122,10 +123,14 @@ export class Copier {
     }
   }
 
-  /** The tags of a copy decide whether a successor continues it, so it needs its table's last ones. */
+  /**
+   * Sends the last tags of dropped tables to their copies. The target needs them, because a new
+   * table of the same name continues a copy only if the tags are equal.
+   */
   async #defineDropped(tables: readonly SourceTable[], mode: DefineOptions['mode']): Promise<void> {
     const { pipe } = this.#state;
-    // Conflicts are left to the comparison of these tables, which their own changes have made due.
+    // Conflicts are ignored here. The changes of these tables have marked them `due`, so their
+    // comparison will report any.
     for await (const group of droppedGroupsOf(pipe, tables))
       await pipe.define(group, { mode, isDropped: true, onlyExisting: true });
   }
@@ -156,7 +161,8 @@ export class Copier {
 
   async #comparePage(page: Page, remedy: Remedy): Promise<void> {
     const state = this.#state;
-    // The source's size limit may have removed rows just before they were read. The target keeps those.
+    // The source's `max_size` may have removed rows just before the page was read. Refresh its
+    // limits, so that the target's copies of those rows are kept and not treated as extra rows.
     if (handlesExtraRows(remedy)) await state.pipe.refresh();
     const { layout, spans: whole } = handlesExtraRows(remedy)
       ? withoutExpired(state.pipe, page)

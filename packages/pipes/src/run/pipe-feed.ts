@@ -90,7 +90,8 @@ class Gathered {
   /** All rows, table after table. */
   #byTable(): Batch {
     const [first] = this.#batches;
-    // A trickle of rows has one batch for each schema, in which each table's rows are together already.
+    // Avoid the copy for a single batch in which each table's rows are already together. That is
+    // the usual case when rows arrive slowly.
     const isOrdered = [...this.#runs.values()].every((runs) => runs.length === 2);
     if (this.#batches.length === 1 && isOrdered) return { ...first!, memory: this.#frames[0]! };
 

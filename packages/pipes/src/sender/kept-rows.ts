@@ -1,4 +1,4 @@
-/** The rows that `keep` and `max_size` take from under a pipe. */
+/** Handles the rows that `keep` and `max_size` remove while a pipe is still working on them. */
 import { MS_PER_DAY } from '@tdnode/common';
 import { sliceBatch } from '@tdnode/query';
 import { timesOf } from '../local/digest.ts';

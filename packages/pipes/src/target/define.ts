@@ -147,21 +147,25 @@ class Definer {
     return children;
   }
 
-  /** Tags decide who may read rows, so two tables of one name share a copy only if their tags are equal. */
+  /**
+   * Whether a table may continue the copy of an earlier table with its name. Tags decide who may
+   * read rows, so that requires equal tags.
+   */
   async #mayInherit(
     table: SentTable,
     match: CopyMatch | undefined,
     schema: SchemaCopy,
     supertable: TableMeta,
   ): Promise<boolean> {
-    // A restored table is the same one, with the tags of an earlier time.
+    // A restored table is the same table, even if it has the tags of an earlier time.
     if (match?.kind !== 'unbound' || this.#request.isRestored === true) return true;
     const copy = (await this.#copies.find(supertable, [match.name])).get(match.name);
     const tags = tagsOf(schema.own, table.tags, this.#copies.sender.tag, supertable);
     // The caller reports these as conflicts.
     if (typeof copy !== 'object' || typeof tags === 'string') return true;
     const reused = schema.fields('tag').known.filter(({ isReused }) => isReused);
-    // The value of an earlier tag of that name is no difference.
+    // A reused tag may still hold the value of an earlier tag with its name. That does not count as
+    // a difference if the source sends NULL.
     return differingTags(copy, tags).every(
       ({ tag, sent }) => sent === null && reused.some(({ colId }) => colId === tag.colId),
     );
@@ -186,8 +190,9 @@ class Definer {
   }
 
   /**
-   * Nothing that a lost connection cancels may come between this and storing the records. A copy
-   * without one would be left behind when its source is renamed.
+   * Creates the missing child tables, and returns their copy records. The caller must store those
+   * with no step in between that a lost connection could cancel: a copy without a record would not
+   * follow a rename of its source table.
    */
   async #create(supertable: TableMeta, missing: ReadonlyMap<Child, TagValues>): Promise<Copy[]> {
     const sent = new Map(Array.from(missing.keys(), ({ name, table }) => [name, table]));

@@ -37,7 +37,10 @@ export function knownOf(fields: Fields, { colId, name }: PipeColumn): CopiedFiel
   return own.some((column) => column.colId === field.colId) ? field : undefined;
 }
 
-/** Whether a dropped column has returned beside a later one that took its copy. It then needs a new copy. */
+/**
+ * Whether a dropped column has returned at the source, while a later column that has taken over its
+ * copy still exists. The returned column then needs a new copy.
+ */
 function isDisplaced({ sent, known }: Fields, field: CopiedField): boolean {
   const isSent = ({ sourceId }: CopiedField): boolean =>
     sent.some(({ colId }) => colId === sourceId);

@@ -44,8 +44,9 @@ export function obstacleOf(
 }
 
 /**
- * Afterwards the table must be matched again. It is then `copy`, `unbound` or `missing`, unless
- * there is a conflict. Without `mayInherit`, it takes no copy of another table of its name.
+ * Gives a table's copy its name, or frees that name. Afterwards the table must be matched again,
+ * and is then `copy`, `unbound` or `missing`, unless there is a conflict. With `mayInherit: false`,
+ * the table does not continue the copy of an earlier table with its name.
  */
 export async function place(
   copies: Copies,
@@ -75,7 +76,9 @@ export async function place(
     // A table that was created again, or restored, continues the copy of its predecessor.
     // The last rows of the predecessor belong there too.
     if (match.kind === 'unbound' && (!answer.exists || isDropped) && mayInherit) return undefined;
-    // The predecessor's copy has a name of the target's choice, and becomes the target's own.
+    // The table may not continue its predecessor's copy. That copy has a name of the target's
+    // choice, so it is not in the way. Removing its record makes it an ordinary table of the
+    // target.
     if (match.kind === 'unbound' && match.name !== name && !answer.exists) {
       await copies.record([], [holder.uid]);
       return undefined;

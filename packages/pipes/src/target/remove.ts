@@ -52,7 +52,8 @@ export async function remove(copies: Copies, request: Request): Promise<Conflict
       match?.kind === 'dropped' ? match.copy.uid : [],
     );
     await copies.tables.deleteRanges(removed.map(({ meta }) => ({ table: meta, ranges: [part] })));
-    // A supertable's delete reaches its dropped tables, so an undrop must not bring those rows back here.
+    // At the source, a delete from a supertable also applies to its dropped tables. Do the same to
+    // their copies, so that an undrop does not bring the rows back.
     await copies.tables.deleteFromDropped(droppedUids, part);
   } else if (part.kind === 'expired')
     await copies.record(

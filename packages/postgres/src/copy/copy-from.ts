@@ -64,7 +64,7 @@ class Loader {
   #firstLine = 0;
   #storedRows = 0;
   #isWriting = false;
-  /** That of the first batch which had one. */
+  /** The first warning that the write of a batch has returned. */
   #warning: string | undefined;
 
   constructor(

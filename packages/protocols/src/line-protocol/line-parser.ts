@@ -380,7 +380,10 @@ export class LineParser {
     return this.#putInteger(rows, row, guess, value, isSigned) ? after : -1;
   }
 
-  /** Passes on the type that the current value names. Storing the value reports a field that is invalid. */
+  /**
+   * Tells the field's column which type the value's suffix names, as in `3i64`. An invalid field is
+   * ignored here, and reported when the value is stored.
+   */
   #declare(rows: MeasurementRows, guess: number, kind: FieldColumn['kind'], type: SqlType): void {
     if (this.#keepsSentTypes) this.#fieldOf(rows, guess, kind)?.declare(type);
   }

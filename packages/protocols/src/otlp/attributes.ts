@@ -10,7 +10,9 @@ import { lengthOf, listOf, membersOf, type Members } from './json-values.ts';
 export type Tags = ReadonlyMap<string, string>;
 
 const MAX_DEPTH = 32;
-/** Far more than can be stored. It bounds the memory for finding that out. */
+/**
+ * Far more attributes than can be stored. The limit bounds the memory used before they are refused.
+ */
 const MAX_ATTRIBUTES = 65_536;
 
 /** A name as Prometheus allows it: ASCII characters other than letters, digits, `_` and `:` become `_`. */

@@ -136,7 +136,7 @@ export class RepeatedMessages implements Iterable<Record<string, unknown>> {
       do {
         const end = endOfMessage(reader);
         yield readMessage(reader, this.#message, end, this.#depth);
-        // The caller has used the reader for the message's own lists.
+        // The caller may have moved the shared reader, by iterating the lists inside this message.
         reader.pos = end;
       } while (this.#seekNext());
     } catch (error) {

@@ -1,4 +1,6 @@
-/** What parsing takes for an object or an array, and for any other value or member. */
+/**
+ * The memory that a parsed object or array takes. `VALUE_BYTES` is for any other value or member.
+ */
 const OBJECT_BYTES = 56;
 const VALUE_BYTES = 8;
 /** The text is decoded to a string, and its strings are copied from there. */

@@ -67,7 +67,7 @@ async function write(
     for (const { points, positions } of chunksOf(message, body.length, unstored)) {
       const { refusals } = await data.writePoints(db, readPoints(points), { user });
       for (const { line, reason } of refusals) reject(rejected, positions[line - 1]!, reason);
-      // A chunk of refused points has waited for nothing.
+      // If all points were refused, nothing waited for I/O, so yield to let other requests run.
       if (refusals.length === points.length) await yieldToEventLoop();
     }
     noteUnstored('OTLP exemplars', unstored.exemplars);
@@ -78,7 +78,9 @@ async function write(
   }
 }
 
-/** A histogram's data point is several points, and counts once. */
+/**
+ * Counts a refused data point. A histogram's data point becomes several points, but counts once.
+ */
 function reject(rejected: Rejected, position: number, reason: string): void {
   if (position !== rejected.lastPosition) rejected.count++;
   rejected.lastPosition = position;

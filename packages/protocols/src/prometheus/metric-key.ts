@@ -9,7 +9,10 @@ export const NAME = '__name__';
 /** A shortened name ends with `_` and an MD5. */
 const SUFFIX = /_[\da-f]{32}$/u;
 const SUFFIX_BYTES = 33;
-/** The most bytes of a character, and so one more than a cut can leave unused. */
+/**
+ * The longest character in UTF-8. A name that is cut between characters may thus be up to 3 bytes
+ * shorter than the limit.
+ */
 const CHARACTER_BYTES = 4;
 
 /**

@@ -143,7 +143,8 @@ export class SampleSource {
   ): Series | undefined {
     const own = labelsOfTable(metric, tags);
     if (!matchers.every(({ name, matches }) => matches(own.get(name) ?? ''))) return undefined;
-    // A label may be a tag in one table, and in the overflow of another.
+    // Sort the labels to get one key per series: a label may be a tag in one table, and be stored
+    // in the overflow tag of another.
     const labels = [...own].sort(([a], [b]) => (a < b ? -1 : 1));
     const key = JSON.stringify(labels);
     let series = found.get(key);

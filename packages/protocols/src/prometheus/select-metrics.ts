@@ -8,7 +8,7 @@ import { IS_NAN, VALUE } from './samples.ts';
 export interface Metric {
   readonly name: string;
   readonly labels: ReadonlyMap<string, Column>;
-  /** Whether `OVERFLOW_TAG` follows them. */
+  /** Whether the labels are followed by `OVERFLOW_TAG`, which holds those that cannot be tags. */
   readonly hasOverflow: boolean;
 }
 
@@ -61,7 +61,10 @@ export function selectMetrics(
   return { metrics, groups: [...groups.values()] };
 }
 
-/** Any label may be in a series' overflow, so the caller must test the series that have one. */
+/**
+ * Returns the matchers as a condition on tags. It also passes every series with a value in the
+ * overflow tag, since any label may be stored there. The caller must test those series itself.
+ */
 function filterOf(
   matchers: readonly LabelMatcher[],
   labels: Metric['labels'],

@@ -11,7 +11,10 @@ export interface StreamParts {
   readonly head?: Uint8Array;
   /** If set, each frame is followed by its authentication tag. */
   readonly tags?: MessageTags;
-  /** Whether the reader may stall for as long as it stays connected. The server's owner must notice a lost host. */
+  /**
+   * Whether the reader may stall for as long as it stays connected. The owner of the server must
+   * then detect a lost host itself, and end its calls.
+   */
   readonly mayPause?: boolean;
 }
 

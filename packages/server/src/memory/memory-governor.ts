@@ -15,8 +15,8 @@ import type { MemoryReport } from '@tdnode/monitor';
 
 const MIB = 1024 ** 2;
 /**
- * Time between two measurements, ms. Below half of the limit the caps alone suffice, and an idle
- * server should sleep.
+ * Time between two measurements, ms, while more than half of the limit is in use. Below that, the
+ * fixed caps suffice, so measurements are rarer and an idle server can sleep.
  */
 const PERIOD_MS = 50;
 /** The log reports an exceeded limit at most this often, ms. */
@@ -90,7 +90,8 @@ export class MemoryGovernor {
     pool.pressure = memoryPressure(caps, resident);
     pool.setLimit('queries', this.#limits.queries);
     pool.setLimit('buffers', this.#limits.buffers);
-    // Much of a computing thread's memory is untracked.
+    // Much of a computing thread's memory is untracked, so restrict such threads when memory is
+    // short.
     pool.setLimit('threads', pool.isNearlyFull ? PAGE_BYTES : Infinity);
     if (this.#limits.memtables < caps.memtables || this.#hasGrown(resident))
       this.#options.trimHeaps();
@@ -98,7 +99,10 @@ export class MemoryGovernor {
     return resident;
   }
 
-  /** Whether the peak has grown by a step. The pages that one thread has freed are of no use to another. */
+  /**
+   * Whether the resident peak has grown by `TRIM_STEP_BYTES`, so that heaps should be trimmed.
+   * Without trimming, the pages that one thread has freed are of no use to another.
+   */
   #hasGrown(resident: number): boolean {
     if (resident < this.#nextTrimBytes) return false;
     this.#nextTrimBytes = resident + TRIM_STEP_BYTES;
@@ -142,7 +146,7 @@ export class MemoryGovernor {
       this.#lastResident = this.#options.resident() ?? this.#trackedBytes();
       this.#lacksDescriptors = false;
     } catch (error) {
-      // The measurement opens a file. The last one stands in until a descriptor is free again.
+      // Measuring opens a file. While no descriptor is free, the previous measurement is used.
       if (!isOutOfDescriptors(error)) throw error;
       const warning = 'no file descriptor is free: if this lasts, raise the limit of open files';
       if (!this.#lacksDescriptors) this.#options.logger.warn('DND', warning);

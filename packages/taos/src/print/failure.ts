@@ -30,7 +30,7 @@ function grammarText(position: number, sql: string): string {
 
 function valueText({ position, detail = '' }: TaosError, sql: string): string {
   const rest = textFromByte(sql, position!);
-  // Scripts may compare this line, so the hint at another dialect stays in the detail.
+  // Scripts may compare this line, so it omits the detail's hint to use another dialect.
   const reason = detail.split(/:|; dialect /, 1)[0]!;
   if (reason === 'string data overflow') {
     const value = /^(?:'[^']*'|"[^"]*"|[^\s,)]*)/.exec(rest)![0].slice(0, MAX_VALUE_NEAR);

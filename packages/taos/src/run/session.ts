@@ -126,7 +126,7 @@ export class Session {
         return 'ok';
       case 'setDialect':
         this.#dialect = statement.dialect;
-        // Scripts may compare the output.
+        // Only an interactive session prints the dialect, since scripts may compare the output.
         return this.#options.isInteractive ? this.showDialect() : 'ok';
       case 'showDialect':
         return this.showDialect();
@@ -240,7 +240,7 @@ export class Session {
     if (result.warning !== undefined) screen.warn(`Warning: ${result.warning}\n`);
     if (result.kind === 'affected') {
       const { rows, discarded = 0, changeId } = result;
-      // Scripts may compare the output.
+      // Only an interactive session prints this hint, since scripts may compare the output.
       if (changeId !== undefined && isInteractive)
         await screen.write(`To take this back, run: undo ${changeId}\n`);
       if (discarded > 0)

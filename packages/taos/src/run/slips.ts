@@ -3,7 +3,7 @@ import { masked } from '@tdnode/sql';
 import type { Server, StatementSettings } from '../connection/server.ts';
 
 const CHANGE = /^\s*(?:delete|update|drop\s+tables)\b/i;
-/** With `into`, it only copies rows. */
+/** Does not match `undo last into …`, which only copies rows and so needs no confirmation. */
 const UNDO_LAST = /^(\s*undo\s+(?:change\s+)?)last\b(?!\s+into\b)/i;
 
 /** What a person should read before a statement runs. */
@@ -13,7 +13,10 @@ export interface Doubt {
   readonly sql: string;
 }
 
-/** Asks the server, without changing anything, whether a change has a likely slip, or what `undo last` means. */
+/**
+ * Asks the server, without changing anything, whether a statement has a likely mistake, or which
+ * change `undo last` would undo.
+ */
 export async function doubtOf(
   server: Server,
   sql: string,
@@ -37,7 +40,8 @@ export async function doubtOf(
     };
   } catch (error) {
     if (!(error instanceof TaosError) || settings.signal?.aborted === true) throw error;
-    // An older server or a user who may not read gets no question. The statement reports its own errors.
+    // `explain` fails on an older server, or for a user who may not read. The statement then runs
+    // without confirmation, and reports its own errors.
     return undefined;
   }
 }

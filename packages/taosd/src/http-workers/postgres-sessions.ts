@@ -36,7 +36,7 @@ export function serveSessionTable(
   };
 }
 
-/** A worker that exits during a call has closed all its sessions, which `otherwise` expresses. */
+/** Resolves with `otherwise` if the worker exits during the call, which closes all its sessions. */
 async function unlessExited<T>(response: Promise<T>, otherwise: T): Promise<T> {
   try {
     return await response;

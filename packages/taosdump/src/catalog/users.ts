@@ -96,8 +96,9 @@ function readStatements(file: string): UserStatement[] {
 }
 
 /**
- * What must follow `create user`, whose privilege depends on the target's `newUserPrivilege`. It
- * also keeps a user whose grants all fail from being left with rights on everything.
+ * The statements that set a new user's initial rights, since those after `create user` depend on
+ * the target's `newUserPrivilege`. They also keep a user whose grants all fail from being left with
+ * rights on everything.
  */
 function startingRights(own: readonly UserStatement[]): string[] {
   const name = printName(own[0]!.user);

@@ -18,7 +18,7 @@ export class RowTally {
   refused = 0;
   /** The first refused rows, each with table, row and reason. */
   readonly refusals: string[] = [];
-  /** That of the first write which had one. */
+  /** The first warning that a write has returned. */
   warning: string | undefined;
 }
 
@@ -165,7 +165,8 @@ export class RowSender {
       tally.discarded += discarded;
       tally.expired += expired;
       tally.refused += refused;
-      // A repeated restore finds its rows in place, so a rollup has them already.
+      // Ignore the warning about a rollup's final windows if all rows were discarded. In a repeated
+      // restore the rows exist already, so the rollup includes them.
       if (discarded < rows) tally.warning ??= warning;
       for (const refusal of refusals.slice(0, REFUSALS_KEPT - tally.refusals.length))
         tally.refusals.push(describeRefusal(refusal, pieces));

@@ -41,7 +41,7 @@ export async function* unitRows(
         yield page;
       }
     } catch (error) {
-      // Rows that are in the file already cannot be taken back.
+      // A dropped table is skipped only if none of its rows are in the file yet.
       if (!isTableMissing(error) || hasRows) throw error;
       onGone(table);
     }
@@ -58,7 +58,8 @@ async function* tablePages(
   const order = client.isTdengine3 ? ' order by _c0' : '';
   const expected = await countRows(client, source, scope);
   let read = 0;
-  // Each page begins with the last row of the one before, which keeps the time range valid at the end of -E.
+  // Each page begins with the last row of the one before. Starting one tick later could pass the
+  // end time (-E), and make the range invalid.
   for (let last: bigint | undefined; ;) {
     const start = last === undefined ? scope.from : String(last);
     const from = fromClause(client, source, { from: start, to: scope.to });

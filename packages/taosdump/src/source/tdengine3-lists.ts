@@ -60,7 +60,8 @@ async function wholeList(
   const expected = await count(client, countSql);
   const byName = new Map<string, readonly RestValue[]>();
   let names: readonly string[] = [];
-  // Only an empty page is the end: rows that are added meanwhile must not take the place of others.
+  // Read until a page is empty, not until the count is reached. Otherwise rows that are added
+  // meanwhile could take the place of others.
   for (let offset = 0, read = 1; read > 0; offset += read) {
     const page = await client.query(`${select} order by 1 limit ${PAGE_ROWS} offset ${offset}`);
     for (const row of page.rows) byName.set(textOf(row[0]), row);

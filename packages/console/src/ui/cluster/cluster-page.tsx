@@ -94,7 +94,9 @@ export function ClusterPage({ live, session, onSample }: SampleProps) {
   );
 }
 
-/** The page of a user who is told of no vnode, and whose dnodes would therefore look empty. */
+/**
+ * The reduced page for a user who may see no vnodes. On the full page, the dnodes would look empty.
+ */
 function StatusPage({ state }: { readonly state: ClusterState }) {
   const words = useWords();
   return (

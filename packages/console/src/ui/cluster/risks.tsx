@@ -13,7 +13,9 @@ interface Props {
 
 const EVERY_MS = 3000;
 
-/** The rows of `show cluster risks` as a table, with the reason and the mend of one chosen cell. */
+/**
+ * The rows of `show cluster risks` as a table, with the reason and remedy for the selected cell.
+ */
 export function Risks({ session, isRoot }: Props) {
   const words = useWords();
   const loaded = useRows(session, 'show cluster risks', EVERY_MS);
@@ -81,7 +83,7 @@ function Reason({ risk, isRoot, onDone }: ReasonProps) {
   );
 }
 
-/** A time says more than the status, where there is one. */
+/** The text of a cell: the risk's duration if it has one, since that says more than its status. */
 function statusText({ risks }: Words, { kind, status, seconds }: Risk): string {
   if (seconds === undefined || status === 'full') return wordFor(risks.statuses, status);
   const ms = roughMs(seconds);

@@ -4,10 +4,10 @@ import { grantObject } from '../../model/rights.ts';
 import type { Words } from '../../words/en.ts';
 import type { Field } from '../action.tsx';
 
-/** As a database: all of them. */
+/** The choice that stands for all databases. */
 export const ALL = '*';
 
-/** A user is proposed only if there is no other to choose, and root never. */
+/** The field for choosing a user. If there is exactly one besides root, that one is preselected. */
 export function userField(people: Words['people'], users: readonly string[]): Field {
   const others = users.filter((name) => name !== 'root');
   const value = others.length === 1 ? others[0]! : '';

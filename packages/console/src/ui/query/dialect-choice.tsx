@@ -17,9 +17,13 @@ const DIALECTS = [2, 3, 33] as const;
 /** Stored while nothing has been chosen in this browser. */
 const UNCHOSEN = 'unchosen';
 
-/** Where no dialect has been chosen at all, the editor starts in the manual's, dialect 3. */
+/**
+ * The dialect chosen in this browser. If neither the browser, the user nor the cluster has a
+ * choice, it is dialect 3, which the manual uses.
+ */
 export function storedDialect({ lacksDialect = false }: Session): SqlDialect | undefined {
-  // Statements that an older console saved were written for the default dialect.
+  // Statements that an older console saved were written for the default dialect, so a browser that
+  // has some keeps that default.
   const stored =
     localStorage.getItem(KEY) ?? (storedStatements('saved').length > 0 ? '' : UNCHOSEN);
   localStorage.setItem(KEY, stored);

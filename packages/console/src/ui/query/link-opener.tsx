@@ -34,12 +34,15 @@ function textOf({ linked }: Words, obstacle: Obstacle): string {
   }
 }
 
-/** A reload then does not open the link again, and pasting it a second time does. */
+/** Keeps a reload from opening the link again, and lets the same link be pasted a second time. */
 function removeLinkFromUrl(): void {
   history.replaceState(null, '', '#query');
 }
 
-/** Shows only why a link cannot be opened. Such a link stays in the URL until that is dismissed. */
+/**
+ * Opens the link in the URL, and renders nothing unless that fails. It then shows the reason, and
+ * the link stays in the URL until the user dismisses that.
+ */
 export function LinkOpener({ hasRoom, onOpen }: Props) {
   const words = useWords();
   const [obstacle, setObstacle] = useState<Obstacle | undefined>();

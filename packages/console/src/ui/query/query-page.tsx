@@ -23,7 +23,7 @@ interface Props {
   readonly isShown: boolean;
   /** The sample data that was loaded last. Each new object opens its queries. */
   readonly sample: { readonly db: string } | undefined;
-  /** The statement that another page has asked for last. Each new object runs it. */
+  /** The statement that another page last asked to run. It runs whenever this is a new object. */
   readonly request: { readonly sql: string } | undefined;
 }
 

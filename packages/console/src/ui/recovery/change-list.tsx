@@ -73,13 +73,13 @@ function Tools({ change, session }: { readonly change: ListedChange; readonly se
     act({
       title: words.undo(id),
       help: isColumn ? words.columnHelp : words.rowsHelp,
-      // Updated tags return only to their own tables.
+      // An update of tags can be undone only in place, so it has no field for a target.
       fields: isColumn || rows !== undefined ? [target] : [],
       sql: (values) => [sqlOf(values)],
       async run(values) {
         const { warning = '' } = await runSql(session, sqlOf(values), { dialect: 2 });
         report();
-        // The dialog stays open, so that what did not come back can go into another table.
+        // Throwing keeps the dialog open, so that the user can restore the rest into another table.
         if (warning !== '') throw new Error(words.undoWarning(warning));
       },
     });

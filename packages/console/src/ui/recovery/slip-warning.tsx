@@ -12,8 +12,8 @@ interface Props {
 }
 
 /**
- * Shows the likely slips that the server finds in a delete or update, or what `undo last` means. If a
- * change cannot be planned, `RemovedCount` says why.
+ * Shows the likely mistakes that the server finds in a delete or update, or which change
+ * `undo last` would undo. If a change cannot be planned, `RemovedCount` says why.
  */
 export function SlipWarning({ session, sql, dialect }: Props) {
   const words = useWords().removal;

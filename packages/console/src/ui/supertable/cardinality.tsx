@@ -8,7 +8,10 @@ import type { Supertable } from './supertable.ts';
 
 const LARGEST_SUPERTABLES = 5;
 
-/** What makes the series: this supertable's tags by their values, and its database's largest supertables. */
+/**
+ * Shows where the number of series comes from: the distinct values of each of this supertable's
+ * tags, and the database's supertables with the most tables.
+ */
 export function Cardinality({ table }: { readonly table: Supertable }) {
   const { supertable: words } = useWords();
   const { db, name, session, version } = table;

@@ -28,7 +28,10 @@ interface Props {
   readonly onOpen: (name: string) => void;
 }
 
-/** One further table tells whether there are more. Only these tables' rows are read. */
+/**
+ * Loads one table more than is shown, to learn whether there are more. The newest times are queried
+ * only for the loaded tables.
+ */
 async function loadChildren(
   { session, sql, columns, time }: Supertable,
   search: string,
@@ -87,7 +90,8 @@ export function ChildTables({ table, mayWrite, onOpen }: Props) {
   const { countChange } = useDrops();
   const { session, columns } = table;
   const [search, setSearch] = useState('');
-  // Each refresh brings new `columns`, and only those have the tags that exist.
+  // Depending on `columns` reloads the list after each refresh, and only once the current tags are
+  // known.
   const listing = useListing((signal) => loadChildren(table, search, signal), [columns, search]);
   const listColumns: ListColumn<Child>[] = [
     {

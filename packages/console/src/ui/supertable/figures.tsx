@@ -18,7 +18,7 @@ export function Figures({ table }: { readonly table: Supertable }) {
   const usage = useQuery(
     `select * from information_schema.ins_stable_disk_usage where db_name = ${quoteText(db)} and stable_name = ${quoteText(name)} and type <> 'TSMA'`,
   );
-  // A user who has only some tables gets no row, because usage is not known by table.
+  // Usage is not known per table, so a user with grants on only some tables gets no row.
   const size = usage.rows?.[0];
   const unflushed = Number(size?.['unflushed_rows'] ?? 0);
   const failed = [tables, rows, newest, usage].find(({ errorMessage }) => errorMessage !== '');
