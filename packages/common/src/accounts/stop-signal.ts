@@ -53,7 +53,10 @@ export class StopController implements StopSignal {
 
 const cancelRequests = new WeakSet<object>();
 
-/** Marks the reason of an abort as one that the client has asked for, instead of just leaving. */
+/**
+ * Marks the reason of an abort as a client's explicit request to cancel, as opposed to a
+ * disconnect.
+ */
 export function asCancelRequest<Reason extends Error>(reason: Reason): Reason {
   cancelRequests.add(reason);
   return reason;

@@ -17,7 +17,10 @@ const MODE_AT = 14;
 const RULE_AT = 15;
 /** The highest bit of the rule's byte. */
 const TO_DROPPED = 0x80;
-/** `undoId` in a mark with a sender, and otherwise `copiedFrom`. No pipe's write has a sender. */
+/**
+ * This field holds `undoId` if the mark has a sender, and `copiedFrom` otherwise. They can share it
+ * because a pipe's write never has a sender.
+ */
 const ID_AT = 16;
 const SENDER_AT = 24;
 const NUMBER_AT = 32;
@@ -33,7 +36,10 @@ export interface SubmitMark {
   readonly mode: SubmitMode;
   /** Overrides `update` for an `insert`. Only the leader acts on it, before it logs the rows. */
   readonly rule: SubmitRule | undefined;
-  /** The tables must be dropped, and the rows may have any age: `undo` copies them from the tables' successors. */
+  /**
+   * Whether the rows go to dropped tables, as when `undo` copies them from those tables'
+   * successors. The vnode then requires that the tables are dropped, and accepts rows of any age.
+   */
   readonly isToDropped: boolean;
   /** The id of the database that a pipe has copied the rows from, or 0. */
   readonly copiedFrom: number;

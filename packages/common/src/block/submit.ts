@@ -211,7 +211,10 @@ export function summarizeSubmit(payload: Uint8Array): SubmitSummary {
   return { rows, uids };
 }
 
-/** Whether a schema's rows pass a test of their oldest one. Of a plain group, it reads only the header. */
+/**
+ * Whether `test` is true for any group, given its schema and its oldest timestamp. A shared group
+ * is tested per supertable. If no group is shared, only the headers are read.
+ */
 export function someSubmitGroup(
   payload: Uint8Array,
   test: (schemaUid: number, tsMin: number) => boolean,

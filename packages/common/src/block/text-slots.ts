@@ -94,7 +94,10 @@ export class TextSlots {
     this.#lengths = lengths;
   }
 
-  /** Moves the strings to a new buffer, without the gaps. Its spare room pays for this pass over the slots. */
+  /**
+   * Moves the strings to a new buffer, without the gaps. The buffer gets spare room that grows with
+   * the bytes and the slots, so the cost of this pass is amortized over later writes.
+   */
   #repack(extra: number): void {
     const starts = this.#starts;
     const lengths = this.#lengths;

@@ -1,11 +1,14 @@
-/** The free space that `minimalDataDirGB` and its two siblings ask of a disk. */
+/**
+ * The space that `minimalDataDirGB`, `minimalTmpDirGB` and `minimalLogDirGB` keep free on a disk.
+ */
 import type { Config } from './parameters.ts';
 
 const GIB = 1024 ** 3;
 
 /**
- * The share of a disk that a default takes at most. Each reaches its full value at 20 GiB. That of
- * the data is the largest, so on a shared disk old undos go before queries fail or the log stops.
+ * A parameter that is left at its default keeps at most this share of a disk free. From a disk size
+ * of 20 GiB on, each default applies in full. The data folder's share is the largest, so when a
+ * shared disk fills up, old undo data is given up before queries fail or logging stops.
  */
 const DEFAULT_SHARES = {
   minimalDataDirGB: 1 / 10,
@@ -22,7 +25,7 @@ export const MINIMUM_NAMES = Object.keys(DEFAULT_SHARES) as readonly MinimumName
 /** The value of such a parameter, before the disk's size is known. */
 export interface FreeMinimum {
   readonly bytes: number;
-  /** The share of a disk that it takes at most. A value from taos.cfg has none. */
+  /** Caps `bytes` at this share of the disk. Absent for a value from taos.cfg, which has no cap. */
   readonly maxShare?: number;
 }
 

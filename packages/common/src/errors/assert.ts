@@ -1,4 +1,7 @@
-/** Begins the message of a failed assertion. Unlike a class, it survives the way between threads. */
+/**
+ * Begins the message of a failed assertion. Unlike an error's class, its message is preserved when
+ * the error is passed to another thread.
+ */
 export const ASSERTION_FAILED = 'assertion failed: ';
 
 /**

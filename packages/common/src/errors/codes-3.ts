@@ -1,4 +1,4 @@
-/** The error codes of TDengine 3.3.6 that differ from those of 2.1, and the way to them. */
+/** The error codes of TDengine 3.3.6 that differ from those of 2.1, and the conversion to them. */
 import { ErrorCode } from './codes.ts';
 import { TaosError } from './taos-error.ts';
 

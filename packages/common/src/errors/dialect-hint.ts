@@ -10,7 +10,7 @@ import { TaosError, withHint } from './taos-error.ts';
 /** The one that the manual recommends comes first, and the oldest last. */
 const PREFERRED: readonly TdengineDialect[] = [3, 33, 2];
 
-/** The dialects to which a client could change. Those of PostgreSQL have no choice. */
+/** The dialects to which a client could change. A PostgreSQL client cannot change its dialect. */
 export function otherDialects(own: SqlDialect): readonly TdengineDialect[] {
   return isTdengineDialect(own) ? PREFERRED.filter((one) => one !== own) : [];
 }

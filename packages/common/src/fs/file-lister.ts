@@ -1,10 +1,10 @@
 import { lstat, readdir } from 'node:fs/promises';
 
-/** What a survey needs to know of a name. */
+/** What a survey of disk usage needs to know about a file or folder. */
 export interface FileFacts {
   readonly isFolder: boolean;
   readonly bytes: number;
-  /** The same for all names of a file, whose number is `links`. */
+  /** The same for all hard links to a file. `links` is their number. */
   readonly inode: unknown;
   readonly links: number;
 }

@@ -145,7 +145,8 @@ function ownBytes(root: string): number {
     }
     const names = (namesByInode.get(stats.ino) ?? 0) + 1;
     namesByInode.set(stats.ino, names);
-    // A file counts at its last name. If that never comes, it has a link elsewhere.
+    // Count a file when the last of its hard links is seen. If a link lies outside `root`, that
+    // never happens, and removing `root` would not free the file.
     if (names === stats.nlink) bytes += stats.blocks * STAT_BLOCK_BYTES;
   }
   return bytes;

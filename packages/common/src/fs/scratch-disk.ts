@@ -118,7 +118,8 @@ class UnlinkedFile implements ScratchFile {
   close(): void {
     const { fs, folder } = this.#disk;
     this.#handle.close();
-    // If this file has exhausted a quota, the disk must not count as short because of it.
+    // After a refused write, only the bytes removed since then count as free (see `SpaceLimit`).
+    // Report this file's bytes, or a quota that it exhausted would leave the disk marked as short.
     fs.diskOf?.(folder)?.ledger.limit.noteRemoval(this.#claim.bytes);
     this.#claim.set(0);
   }

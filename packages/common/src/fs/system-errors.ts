@@ -22,7 +22,7 @@ const UNNAMED_MESSAGE = /^(?:UNKNOWN|Unknown system error)[^,]*/u;
 const NO_SPACE: ReadonlySet<unknown> = new Set(['ENOSPC', 'EDQUOT']);
 const NO_DESCRIPTOR: ReadonlySet<unknown> = new Set(['EMFILE', 'ENFILE']);
 const UNREADABLE: ReadonlySet<unknown> = new Set(['EIO', 'EBADMSG', 'EUCLEAN']);
-/** Answers to what the caller asked for, which a sound disk gives too. */
+/** Errors that result from the request itself, and that a healthy disk returns too. */
 const ORDINARY: ReadonlySet<unknown> = new Set(['ENOENT', 'EEXIST', 'ENOTSUP', 'EXDEV']);
 
 /** Returns the name of a system error, such as `EDQUOT`, and undefined for any other value. */

@@ -35,7 +35,8 @@ function drained(output: Writable): Promise<unknown> {
 
 /**
  * When a thread first detaches a buffer, V8 discards all optimized code that reads typed arrays. A
- * server's threads do so at their first large request or flush, so it is better done before any exists.
+ * server's threads would do so at their first large request or flush. Detaching one at startup is
+ * cheaper, because no optimized code exists yet.
  */
 function detachFirstBuffer(): void {
   const buffer = new ArrayBuffer(1);

@@ -75,7 +75,10 @@ export class HashSet {
   }
 }
 
-/** Moves the used slots to the front, and returns their number. Signed integers are never boxed. */
+/**
+ * Moves the used slots to the front, and returns their number. It reads them as signed integers,
+ * which V8 never boxes.
+ */
 function closeGaps(slots: Int32Array): number {
   let count = 0;
   for (let at = 0; at < slots.length; at++) {

@@ -55,7 +55,7 @@ export function withWrittenEscapes(text: string): string {
   return text.replaceAll(LITERAL_PERCENT, '\\%').replaceAll(LITERAL_UNDERSCORE, '\\_');
 }
 
-/** Bytes that every text which matches a pattern has, apart from their case. */
+/** A literal part of a `like` pattern. Every matching text contains these bytes, ignoring case. */
 export interface LikeLiteral {
   readonly bytes: Uint8Array;
   /** Whether the pattern begins with them, and whether it ends with them. */

@@ -90,8 +90,9 @@ export class NameMap {
   }
 
   /**
-   * Removes the newest names, back to the last one whose value is below `end`. It costs only what it
-   * removes: no older name was placed past the slot of a newer one, so that slot is simply emptied.
+   * Removes the newest names, back to the last one whose value is below `end`. The time is
+   * proportional to the number of removed names. Their slots can simply be emptied, because the
+   * probe sequence of an older name never passes the slot of a newer one.
    */
   truncate(end: number): void {
     const slots = this.#slots;

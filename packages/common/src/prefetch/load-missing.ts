@@ -2,12 +2,13 @@ import type { FileRange } from './file-cache.ts';
 import type { LoadQueue } from './load-queue.ts';
 import { Prefetcher } from './prefetcher.ts';
 
-/** Takes what a load has brought out of the cache again. */
+/** Evicts the ranges that `loadMissing` has loaded from the system's cache. */
 export type EvictLoaded = () => void;
 
 /**
- * Loads ranges in the background for work that reads them all in one step, and evicts them
- * afterwards. Returns undefined if they are cached, so that the work need not wait at all.
+ * Loads ranges in the background for work that reads them all in one step. Resolves with a function
+ * that evicts them afterwards. Returns undefined if they are cached, so that the work need not wait
+ * at all.
  */
 export function loadMissing(
   loads: LoadQueue,

@@ -177,12 +177,15 @@ function denialOf(user: UserRights, access: Access): string {
   const denial = `user ${name} may not ${verb} ${object}`;
   if (isLimitedLogin(name))
     return `${denial}: a limited token has only the rights that it names and its user has`;
-  // A grant on the database, pasted in a hurry, would open the tables of all others.
+  // Suggest no `grant` to a user with grants on tables. An administrator might paste it unchecked,
+  // and a grant on the database would also open all other users' tables.
   if (user.tableGrants !== undefined) return `${denial}: see show privileges`;
   return `${denial}: grant ${right} on ${db === ALL_DATABASES ? '*' : db}.* to ${name}`;
 }
 
-/** The error for a table whose new tags would put it where its author has no rights on it. */
+/**
+ * The error for creating or changing a table with tag values that none of the user's grants covers.
+ */
 export function outsideGrants(
   { db, name }: { readonly db: string; readonly name: string },
   verb: 'created' | 'changed',

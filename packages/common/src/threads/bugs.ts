@@ -4,9 +4,15 @@ import { ASSERTION_FAILED } from '../errors/assert.ts';
 
 const CHANNEL = 'tdnode:bugs';
 
-/** What the runtime throws at wrong code. A `SyntaxError` is usually about the input of `JSON.parse`. */
+/**
+ * The error classes that indicate a programming mistake. `SyntaxError` is left out, because it is
+ * usually about the input of `JSON.parse`.
+ */
 const BUG_NAMES: ReadonlySet<string> = new Set(['TypeError', 'RangeError', 'ReferenceError']);
-/** The codes of a wrong call. With other codes, Node.js uses the same classes for invalid input. */
+/**
+ * Node.js's error codes for a wrong call of its API. With other codes, it uses the classes in
+ * `BUG_NAMES` for invalid input.
+ */
 const BUG_CODES: ReadonlySet<unknown> = new Set([
   'ERR_BUFFER_OUT_OF_BOUNDS',
   'ERR_INVALID_ARG_TYPE',
@@ -44,7 +50,10 @@ export function reportIfBug(error: unknown): void {
   channel.close();
 }
 
-/** The log text of an error that no handler expected. It has the stack, unless a bug's report has. */
+/**
+ * The log text of an error that no handler expected. It includes the stack, except for a bug, whose
+ * stack `reportIfBug` has already reported.
+ */
 export function describeUnexpected(error: unknown): string {
   reportIfBug(error);
   return error instanceof Error && !isBug(error) ? (error.stack ?? error.message) : String(error);

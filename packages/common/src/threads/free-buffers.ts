@@ -31,8 +31,9 @@ export function freeBuffers(buffers: readonly ArrayBufferView[]): void {
 }
 
 /**
- * Copies an array to the start of a longer one, frees it, and returns the longer one. A large array
- * is old by the time that it is outgrown, and would wait for a collection of the whole heap.
+ * Copies `array` to the start of `longer`, frees `array`, and returns `longer`. By the time a large
+ * array is outgrown it is in V8's old generation, so otherwise only a collection of the whole heap
+ * would free it.
  */
 export function outgrow<A extends ArrayBufferView & { set(from: A): void }>(
   array: A,

@@ -18,7 +18,10 @@ export type DbOptionSyntax =
   | 'days'
   /** Up to three of those. */
   | 'keep'
-  /** Seconds or a duration, and KiB. Zero and TDengine's -1 mean no limit. */
+  /**
+   * A period limit is in seconds or a duration, and a size limit is in KiB. For both, zero and
+   * TDengine's -1 mean no limit.
+   */
   | 'period limit'
   | 'size limit'
   /** A size with a unit, which is held in bytes. */
@@ -37,7 +40,10 @@ type Feature =
 export interface DbOption {
   readonly name: string;
   readonly syntax: DbOptionSyntax;
-  /** Its field in `DbOptions`. Without one, the mnode has a record for it, unless it is ignored. */
+  /**
+   * The option's field in `DbOptions`. An option without one is either stored in an mnode record of
+   * its own, or ignored.
+   */
   readonly field?: Exclude<keyof DbOptions, keyof typeof INTERNAL_DB_FIELDS>;
   /** Inclusive. */
   readonly range?: readonly [number, number];
@@ -48,8 +54,8 @@ export interface DbOption {
   /** The feature level from which a cluster can store it; omitted if all can. */
   readonly feature?: Feature;
   /**
-   * When `show create database` prints it. TDengine 2.1 prints only a few. Those that it lacks are
-   * unset while they are 0, and then neither stored nor printed.
+   * When `show create database` prints the option. TDengine 2.1 prints only a few. An option that
+   * 2.1 lacks counts as unset while it is 0, and is then neither stored nor printed.
    */
   readonly printed: 'always' | 'in dialect 3' | 'if set' | 'never';
   /** Its column in `show databases`. Only root sees those that are not public. */
@@ -60,7 +66,10 @@ export interface DbOption {
     readonly bytes?: number;
     readonly isPublic?: true;
   };
-  /** Its name in the error for a value out of range, if TDengine's client raises that, and not its server. */
+  /**
+   * The option's name in the error for a value out of range. Set only if in TDengine the client
+   * raises that error instead of the server.
+   */
   readonly clientName?: string;
   /** Replaces the range in the server's error. */
   readonly expected?: string;

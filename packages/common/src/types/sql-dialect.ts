@@ -12,7 +12,10 @@ export const POSTGRES_0_3_DIALECT = 4;
  */
 export type TdengineDialect = 2 | 3 | 33;
 
-/** Users write a dialect's name. Listings with a column of integers have its number. */
+/**
+ * Users choose a dialect by its name, such as `3.3`. Its number, 33, is accepted too, because
+ * listings with an integer column show that.
+ */
 const DIALECTS_BY_NAME: ReadonlyMap<string, TdengineDialect> = new Map([
   ['2', 2],
   ['3', 3],

@@ -19,8 +19,9 @@ export class IntegerRange {
   readonly #min: bigint;
   readonly #max: bigint;
   /**
-   * The integers just outside the range, because comparing a number with a bigint is slow. Unlike
-   * the ends of a 64-bit range, they still divide the doubles correctly after they are rounded.
+   * The integers just outside the range, as doubles, because comparing a number with a bigint is
+   * slow. Exclusive bounds stay correct when they are rounded to doubles. Inclusive ones would not:
+   * 2⁶³ - 1 rounds up to 2⁶³, which is out of range.
    */
   readonly #below: number;
   readonly #above: number;
