@@ -21,7 +21,10 @@ import type { SharedChange } from './correct/shared-change.ts';
  * ended.
  */
 export interface RequestContext {
-  /** Set by the coordinator: pays for a long statement's syntax tree, until its query does. */
+  /**
+   * Set by the coordinator: the account that is charged for a long statement's syntax tree, until
+   * the query's own account takes over.
+   */
   readonly parsing?: Account;
   readonly user: string;
   /** Already verified by the caller. With `user`, it keys the database selected by `use`. */
@@ -37,7 +40,10 @@ export interface RequestContext {
   readonly dialect: SqlDialect | undefined;
   /** The client wrote another language, so an error does not suggest a dialect. */
   readonly isTranslated?: boolean;
-  /** The server deletes from its own tables, which no user should undo. */
+  /**
+   * The change is not listed for `undo`. Set when the server deletes from its own tables, which no
+   * user should undo.
+   */
   readonly isUnlisted?: boolean;
   /** Set by the coordinator, for the statements of `executeAsOneChange`. */
   readonly sharedChange?: SharedChange;

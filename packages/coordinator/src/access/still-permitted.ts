@@ -2,7 +2,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Condition, DbMeta, TableMeta, VnodeService } from '@tdnode/contracts';
 
-/** Whether a table, as it is looked up now, still has all the child tables that it had `before`. */
+/**
+ * Whether the user's grants on a table, as it is looked up `now`, still cover all the child tables
+ * that they covered `before`.
+ */
 export function permitsAsMuch(before: TableMeta, now: TableMeta | undefined): boolean {
   if (now?.uid !== before.uid) return false;
   if (now.permitted === undefined) return true;
@@ -17,7 +20,10 @@ function alternativesOf(condition: Condition): readonly Condition[] {
   return condition.kind === 'or' ? condition.parts.flatMap(alternativesOf) : [condition];
 }
 
-/** Whether a new tag may have taken one of a supertable's permitted child tables away after `afterMs`. */
+/**
+ * Whether a tag change after `afterMs` may have moved a child table out of the supertable's
+ * `permitted` condition.
+ */
 export async function hasLostChildTable(
   { kind, uid: schemaUid, permitted: condition }: TableMeta,
   { vgroups }: Pick<DbMeta, 'vgroups'>,

@@ -73,8 +73,8 @@ export async function lookUpFor(
 }
 
 /**
- * The mnode as a user sees it who needs one right: its lookups find only the permitted tables.
- * `onFound` learns of each result before the caller does.
+ * Returns a view of the mnode whose lookups find only the tables on which `login` has `right`.
+ * `onFound` is called with each result before the caller gets it.
  */
 export function mnodeFor(
   mnode: MnodeService,
@@ -108,7 +108,7 @@ export function mnodeFor(
     peekUser: (...args) => mnode.peekUser?.(...args),
     onChange: (listener) => mnode.onChange(listener),
     feed: mnode.feed,
-    // No grant is tested for them.
+    // `neighbours` is disabled, because it would return tables without checking any grant.
     directory: { ...mnode.directory, neighbours: async () => [] },
   };
 }

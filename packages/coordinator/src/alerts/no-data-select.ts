@@ -36,7 +36,10 @@ export async function noDataSelect(
   return silentTables(build.table(table), schema, where?.condition, silenceMs);
 }
 
-/** Joins all tables with the times of their last rows. Keys are numbered, since a tag may have any name. */
+/**
+ * Joins all tables with the times of their last rows. In the subqueries, `tbname` and the tags get
+ * the aliases `k0`, `k1` and so on, since a tag's own name could clash with another column.
+ */
 function silentTables(
   from: FromTable,
   { columns, tags }: Schema,

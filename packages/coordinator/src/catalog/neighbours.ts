@@ -2,7 +2,9 @@
 import { Level, type MnodeService, type TableMeta } from '@tdnode/contracts';
 import type { CatalogCache } from './catalog-cache.ts';
 
-/** A lookup of more tables already spreads the cost of its call. */
+/**
+ * A lookup of more tables than this reads none ahead, since its call is already cheap per table.
+ */
 const MAX_LOOKED_UP = 8;
 
 /** Returns the tables to cache together with those that a lookup has `found`. */

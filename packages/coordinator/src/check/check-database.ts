@@ -54,7 +54,11 @@ export async function checkDatabase(
   return tabulate(COLUMNS, checks);
 }
 
-/** Selects by tag rely on the mnode's set of a vgroup's tag values, so its replicas are `ok` only if that is complete. */
+/**
+ * Adds the check of the vgroup's tag set (the mnode's set of its tag values) to the replicas'
+ * results. A select with a condition on tags relies on that set, so no replica is reported as `ok`
+ * unless the set is complete.
+ */
 async function withTagVerdict(
   checks: readonly ReplicaCheck[],
   directory: DirectoryService,

@@ -89,11 +89,12 @@ export async function executeInsertSelect(
 /** The row sets (batches with their table names and tags) that wait for the next write. */
 class PendingWrites {
   /**
-   * The rows that fill a write, and the most of one batch. Twice as many still fit a WAL record
-   * when the vnode adds the stored values of their other columns.
+   * The number of rows at which a write is sent, and also the most rows of one batch. A write can
+   * thus reach nearly twice as many, which still fit a WAL record when the vnode adds the stored
+   * values of their other columns.
    */
   readonly maxRows: number;
-  /** That of the first write which had one. */
+  /** The first warning that any of the writes has returned. */
   warning: string | undefined;
   readonly #statement: InsertSelect;
   readonly #table: TableMeta;

@@ -63,8 +63,9 @@ export async function joinGroup(
 }
 
 /**
- * A user who reads only some tables has groups of its own. In a shared one, it would take vgroups
- * from the others, and commit offsets beyond their rows.
+ * Returns the name of the group to join. A user who may read only some tables gets a private group.
+ * In a shared one, that user would take vgroups from the other members, and commit offsets past
+ * rows that only they may read.
  */
 function groupFor(user: UserMeta, topics: readonly TopicDefinition[], group: string): string {
   const readsAll = topics.every(({ db }) => mayAccess(user, { db, right: 'read' }));

@@ -22,8 +22,8 @@ const RIGHTS_MS = 1000;
 
 /**
  * Throws MND_NO_RIGHTS unless the user may read the database now, or RPC_AUTH_FAILURE if the user
- * has been dropped. For a source with one table, a grant on any table will do, since its plan
- * decides. `topic` is given if the client has not named the database itself.
+ * has been dropped. For a source with one table, a grant on any table passes here, since planning
+ * the source checks that table. `topic` is given if the client has not named the database itself.
  */
 export async function requireRead(
   { mnode }: SelectEnvironment,

@@ -96,7 +96,9 @@ export class TopicReader implements VgroupHost {
       const { origin } = this.#vgroups.get(vgId)!;
       const parent = this.#parentOf(vgId);
       const known = this.#unassignedOffsets;
-      // A reader that knows neither vgroup is older than both, so all of the parent is unread.
+      // The parent is gone, and this reader has no offset for it or for this vgroup. So the reader
+      // began before either existed, and has read none of the parent's rows. Record that, so that
+      // `#waitsForParent` reports them as lost.
       if (parent !== 0 && !this.#vgroups.has(parent) && !known.has(parent) && !known.has(vgId))
         known.set(parent, { offset: 1 });
       const position = known.get(vgId) ?? { offset: origin };
@@ -178,8 +180,9 @@ export class TopicReader implements VgroupHost {
   }
 
   /**
-   * Plans again if the subscriber's grants have changed, and reads the queued rows again if a new tag
-   * may have taken one of their tables away. Throws TaosError if the table may no longer be read.
+   * Plans again if the subscriber's grants have changed. Reads the queued rows again if a tag
+   * change may have moved one of their tables out of those grants. Throws TaosError if the table
+   * may no longer be read.
    */
   async followRights(): Promise<void> {
     const { mnode, vnodes } = this.environment;
@@ -192,7 +195,7 @@ export class TopicReader implements VgroupHost {
     const current = await tableOf(this.#text, table, this.environment);
     if (!isDeepStrictEqual(current.permitted, permitted)) {
       await this.replan();
-      // An attempt that was under way may have had the old grants.
+      // Check again: `replan` may have joined a running attempt that still used the old grants.
       return this.followRights();
     }
     if (permitted === undefined || ![...this.#readers.values()].some(({ hasRows }) => hasRows))

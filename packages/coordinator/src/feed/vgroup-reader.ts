@@ -24,7 +24,10 @@ const LONG_POLL_MS = 8000;
 const RETRY_MS = 200;
 /** The pause after an error that is reported to the consumer. */
 const ERROR_RETRY_MS = 2000;
-/** A leader that has got no older records from this many copies in a row will get none. */
+/**
+ * Recovery is given up after this many copies in a row that added no older records to the leader's
+ * WAL.
+ */
 const FUTILE_COPIES_MAX = 5;
 /** What the account must be able to hold before the rows of a response are read. */
 const RESPONSE_BYTES = 1024 * 1024;
@@ -60,7 +63,10 @@ interface Queued {
    * response, because a read cannot resume within one.
    */
   after: FeedPosition;
-  /** These are the first rows of a response that no poll has waited for. */
+  /**
+   * Whether these are the first rows of a response that was read ahead, while no poll was waiting
+   * for it. `giveBack` may drop such rows.
+   */
   readonly isSpare: boolean;
 }
 
@@ -84,12 +90,15 @@ export class VgroupReader {
   #next: FeedPosition;
   #stream: ResponseStream | undefined;
   #isClosed = false;
-  /** Pays for the queue. */
+  /** The memory of the queued rows. */
   readonly #memory: Claim;
   /** Whether a poll has found no rows since the last were queued. */
   #isWanted = false;
   #awaitsDemand = false;
-  /** Where the leader's WAL began when it last lacked the position, and how often in a row. */
+  /**
+   * `first` is where the leader's WAL began when it last lacked this reader's position. `times`
+   * counts how often in a row that has happened with the same `first`.
+   */
   #lacking = { first: 0, times: 0 };
 
   constructor(host: VgroupHost, vgId: number, position: FeedPosition) {
@@ -194,7 +203,8 @@ export class VgroupReader {
     const { head, rest } = await openResponse(stream);
     if (head.status === 'ok') {
       this.#lacking.times = 0;
-      // The request may be older than a grant, and would pass over the rows that this has opened.
+      // The user may have got a new grant since the request was sent. Accepting the response would
+      // then skip the rows that the grant permits, so check the rights first.
       if (head.next > request.from) await host.followRights();
       if (this.#stream !== stream) return 0;
       const reserve = host.account.claim();
@@ -269,7 +279,8 @@ export class VgroupReader {
     this.#lacking = { first, times };
     const isElsewhere =
       mayBeElsewhere && (await this.#host.environment.mnode.feed.recover({ vgId, offset }));
-    // A leader does not take back the WAL that it has given up in a shortage of space.
+    // Limit the retries: a leader that has given up WAL in a shortage of space does not take it
+    // back, however often it is copied.
     if (isElsewhere && times <= FUTILE_COPIES_MAX) return;
     const undrop = cause ? `table ${cause.name} was undropped, and its unread rows from ` : '';
     const holder = isElsewhere ? 'the leader' : 'the online replicas';

@@ -27,7 +27,7 @@ export async function missingRowsWarning(
   reads: readonly TableHistoryRead[],
   reader: HistoryReader,
 ): Promise<string | undefined> {
-  // One table is enough to make the point, and a statement may read hundreds.
+  // Stop at the first warning: one is enough, and a statement may read hundreds of tables.
   for (const read of reads) {
     const warning = await warningOf(read, reader);
     if (warning !== undefined) return warnOrRefuse(warning, reader.client, reader.cluster.mnode);

@@ -3,7 +3,10 @@ import type { Clock } from '@tdnode/common';
 /** Times the planning of one statement, and the queries whose results the planner needs. */
 export class PlanningTime {
   readonly startMs: number;
-  /** Such as subqueries in conditions, the sizes of joined tables, and comparisons of tags. */
+  /**
+   * The number of the planner's queries, such as subqueries in conditions, the sizes of joined
+   * tables, and comparisons of tags.
+   */
   queries = 0;
   /** The time in which at least one of them ran. */
   queriesMs = 0;

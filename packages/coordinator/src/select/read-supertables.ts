@@ -62,8 +62,8 @@ export async function permittedRead(
 }
 
 /**
- * Reads all supertables with one fragment per vgroup, or at the base level with one per supertable
- * and vgroup. Resolves with the number of rows.
+ * Reads all supertables with one fragment per vgroup or, below the feature level
+ * `supertablesFragment`, with one per supertable and vgroup. Resolves with the number of rows.
  */
 export async function readSupertables(
   { database, groups, from, to, visit }: RightsChecked<SupertableRead>,

@@ -1,4 +1,4 @@
-/** Gives a select its rollups, and finds the history that it lacks in spite of them. */
+/** Applies rollups to a select's plan, and warns of expired rows that no rollup makes up for. */
 import type { Account } from '@tdnode/common';
 import type { DbMeta, RollupMeta } from '@tdnode/contracts';
 import {

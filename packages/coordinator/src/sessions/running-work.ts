@@ -101,7 +101,10 @@ export class RunningQuery {
     if (signal?.aborted === true) this.#onDisconnect();
   }
 
-  /** From now on, it goes on if its client just leaves. A kill, a timeout or a cancel request ends it. */
+  /**
+   * From now on, the query continues if its client disconnects. A kill, a timeout or a cancel
+   * request still ends it.
+   */
   outliveClient(): void {
     this.#outlivesClient = true;
   }

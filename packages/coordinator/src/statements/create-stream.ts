@@ -101,8 +101,9 @@ async function completeStream(
 }
 
 /**
- * Whether to match the results with an existing table. Without lists, one that a stream writes is
- * left to the mnode: `if not exists` must pass although the table has changed since.
+ * Whether to match the results with the columns and tags of an existing table. If the statement
+ * lists no columns or tags and a stream already writes that table, the mnode decides instead:
+ * `if not exists` must pass even if the table has changed since that stream was created.
  */
 async function mayMap(
   { options }: CreateStream,

@@ -20,8 +20,8 @@ const decoder = new TextDecoder();
 
 /**
  * Tries a refused statement in the other dialects, and returns its error with the name of one that
- * accepts it. So no
- * rule of a dialect needs a hint of its own. The mnode does the same for the values that it checks.
+ * accepts it. This way, the individual rules of a dialect need no hints of their own. The mnode
+ * does the same for the values that it checks.
  */
 export async function withAcceptingDialect(
   error: unknown,
@@ -33,7 +33,8 @@ export async function withAcceptingDialect(
   const refusalIn = (dialect: SqlDialect) => failureOf(tryStatement(dialect, sent, parts));
   for (const dialect of otherDialects(own)) {
     if ((await refusalIn(dialect)) !== undefined) continue;
-    // If the trial passes in its own dialect too, the cause is something that a trial does not reach.
+    // A trial only parses and binds. Unless it reproduces the error in the client's own dialect,
+    // the cause may lie in a later step, and the hint would be wrong.
     const isCause = (await refusalIn(own))?.code === error.code;
     return isCause ? withDialectHint(error, own, dialect) : error;
   }
@@ -42,7 +43,8 @@ export async function withAcceptingDialect(
 
 function isWorthTrying(error: TaosError, sent: SentStatement): boolean {
   if (!isOwnAndShort(sent, error)) return false;
-  // The error has the remedy. Another dialect would only give a result that is rarely meant.
+  // This error already names its remedy. A dialect that accepts the select would mix the rows of
+  // different tables, which is rarely meant.
   if (isMixedSeriesRefusal(error)) return false;
   // Of all tables, only system tables depend on the dialect.
   if (error.code === ErrorCode.MND_INVALID_TABLE_NAME)

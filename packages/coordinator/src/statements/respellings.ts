@@ -1,6 +1,7 @@
 /**
- * The names of a refused statement that may only lack their backquotes. The text is searched without
- * a lexer, because a wrong guess costs just one trial. Pure.
+ * Finds the names in a refused statement that may only lack backquotes, and returns variants of the
+ * statement that have them. The text is searched without a lexer, because a wrong guess costs just
+ * one trial. Pure.
  */
 import { ErrorCode, type TaosError } from '@tdnode/common';
 import { printName } from '@tdnode/sql';
@@ -11,15 +12,16 @@ export interface Respelling {
   /** The name as it must be written. */
   readonly spelling: string;
   /**
-   * The statement with an unknown name in that place. If that is accepted too, the backquotes have
-   * only made an alias of a keyword that was meant as one, as in `from t where order by ts`.
+   * A control for the trial: the statement with a meaningless name in the same place. If that is
+   * accepted too, the respelling is rejected, because its backquotes have only turned a real
+   * keyword into an alias. An example is `where` in `from t where order by ts`.
    */
   readonly control?: string | undefined;
 }
 
 /** Prometheus' recording rules have colons in their names. */
 const WORD = /`[^`]*`?|'[^']*'?|"[^"]*"?|[\w:]+/gu;
-/** The parser may take a keyword, and fail only this many words later. */
+/** The parser may accept a name as a keyword, and fail only up to this many words later. */
 const WORDS_BEFORE_ERROR = 2;
 const UNKNOWN_NAME = '`?`';
 
@@ -31,7 +33,10 @@ export function respellingsOf(text: string, error: TaosError): Respelling[] {
     : namedInDetail(text, words, error.detail ?? '');
 }
 
-/** The statement with `name` in every place that has it in any case, or in backquotes. */
+/**
+ * Replaces every occurrence of `name`, in any case or as its lower case in backquotes, with the
+ * spelling that means exactly `name`.
+ */
 export function withName(text: string, name: string): Respelling {
   const spelling = printName(name);
   const folded = name.toLowerCase();

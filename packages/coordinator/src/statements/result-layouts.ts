@@ -24,18 +24,24 @@ const FORMAT_3: Layouts = {
   'select 1': { names: ['1'] },
 };
 
-/** Dialect 3.3. A select of tables would hold all of them in memory, which may be millions. */
+/**
+ * The layouts of dialect 3.3. Its lists of tables are relabelled here, because selecting them from
+ * a system table would hold all tables in memory, and there may be millions.
+ */
 const RECORDED: Layouts = {
   'child tables': { names: ['table_name'], rest: [] },
   databases: { names: ['name'], rest: [] },
-  // TDnode chooses the codecs for each block.
+  // The three columns on compression stay empty, because TDnode chooses codecs per block.
   describe: { names: DEFINITION, rest: ['encode', 'compress', 'level'] },
   'normal tables': { names: ['table_name'], rest: [] },
   stables: { names: ['stable_name'], rest: [] },
   tables: { names: ['table_name'], rest: [] },
 };
 
-/** Whether a client expects the lists of TDengine 3.3.6. Those who read 2.1's format expect its lists. */
+/**
+ * Whether a client expects `show` to have the columns of TDengine 3.3.6. A client that reads the
+ * response format of 2.1 expects the columns of 2.1, even in dialect 3.3.
+ */
 export function expectsRecordedLists(dialect: SqlDialect, context: RequestContext): boolean {
   return traitsOf(dialect).hasRecordedCatalog && context.responseFormat !== 2;
 }

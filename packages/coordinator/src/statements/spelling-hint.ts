@@ -7,7 +7,7 @@ import type { StatementParts } from './dispatcher.ts';
 import { respellingsOf, withName, type Respelling } from './respellings.ts';
 import { isOwnAndShort, tryStatement, type SentStatement } from './trial.ts';
 
-/** A refusal must stay cheap. This is enough for about six names. */
+/** Limits the work for one refused statement. It is enough to correct about six names. */
 const MAX_TRIALS = 16;
 
 /** The errors of a name that SQL has read as a keyword, or in lower case. */
@@ -35,8 +35,8 @@ interface Attempt {
 
 /**
  * Tries a refused statement with backquotes around the names at fault, and returns its error with
- * the spellings under which it is accepted. Senders choose the names of metrics and labels, without
- * regard for SQL's keywords or its lower case.
+ * the spellings under which it is accepted. Such names are common, because senders name metrics and
+ * labels without regard for SQL's keywords, or for its folding of unquoted names to lower case.
  */
 export async function withWorkingSpelling(
   error: unknown,
@@ -67,7 +67,8 @@ class Speller {
     const text = decoder.decode(this.#sent.sql);
     const mended = await this.#mend({ text, error, spellings: [] });
     if (mended === undefined) return [];
-    // If the trial passes as it was sent, the cause is something that a trial does not reach.
+    // A trial only parses and binds. If the original text passes it too, the error came from a
+    // later step, and the spelling is not the cause.
     return (await this.#refusalOf(text)) === undefined ? [] : mended.spellings;
   }
 
@@ -126,7 +127,10 @@ class Speller {
   }
 }
 
-/** Whether a new spelling has left the statement where it was. */
+/**
+ * Whether a new spelling has made no progress: the error is the same or, for a syntax error, no
+ * further into the statement.
+ */
 function isSameFault(before: TaosError, after: TaosError): boolean {
   if (before.code !== after.code) return false;
   if (before.code === ErrorCode.TSC_SQL_SYNTAX_ERROR)

@@ -18,7 +18,7 @@ import type { RequestContext } from '../sql-service.ts';
 import type { Writers } from '../write/writers.ts';
 import type { Writes } from '../write/writes.ts';
 
-/** Those of `Date.now()`. */
+/** The number of digits of `Date.now()`. */
 const MS_DIGITS = 13;
 const NAMES_PER_CALL = 10_000;
 
@@ -97,7 +97,8 @@ class UserCatalog implements NameCatalog {
     if (!this.#knowsOf(db)) return new Set();
     const { cache, isOfOneUser } = this.#writers;
     const database = cache.databaseOrdinal(db);
-    // The shared cache has the tables of all users.
+    // The shared cache has the tables of all users, so use it only if this user may know of every
+    // table in the database.
     const isCacheOwn = isOfOneUser || mayAccess(this.#user, { db, right: 'any' });
     const isCached = (name: string): boolean => cache.findTable(database, storedName(name)) >= 0;
     const found = new Set(isCacheOwn ? names.filter(isCached) : []);

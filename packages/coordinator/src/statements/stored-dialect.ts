@@ -15,9 +15,10 @@ function finishUpgrade(level: number): string {
 }
 
 /**
- * During an upgrade, older dnodes must be able to run a stored statement, so that of a PostgreSQL
- * client is stored in dialect 3. Returns that text, or undefined if the statement needs none.
- * Throws TaosError if its meaning would change, as that of dialect 3.3 would.
+ * Returns the text to store while an upgrade is unfinished, so that older dnodes can run the
+ * statement: a PostgreSQL client's statement is rewritten in dialect 3. Returns undefined if the
+ * cluster's feature level supports the statement's dialect. Throws TaosError if the meaning would
+ * change, as it would for dialect 3.3.
  */
 export function textForOlderDnodes(
   statement: CreateStored,

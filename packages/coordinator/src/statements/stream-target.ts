@@ -42,7 +42,8 @@ export function intoExistingTable(
   const keepsTags = table.kind === 'normal' || (options.tags === undefined && hasTags(table, plan));
   const tagNames = keepsTags ? undefined : (options.tags ?? tagsWithValues(statement, table, plan));
   requireAll(tagNames ?? [], tags, `${name} has no tag`);
-  // Other tags than the plan's would change which items are columns.
+  // `plan` was made with the statement's own tag list. With another list, other select items would
+  // become columns, so the plan's columns count only if the list is unchanged.
   const hasSameColumns = tagNames === options.tags && hasResultColumns(table, plan);
   const keepsColumns = hasSameColumns || origin !== undefined;
   return {
@@ -57,7 +58,10 @@ export function intoExistingTable(
   };
 }
 
-/** Completes a column list that leaves out the window's start, as the select does. */
+/**
+ * If both the select and the statement's column list leave out the window's start, prepends the
+ * time column to that list.
+ */
 export function withStartListed(
   statement: CreateStream,
   table: TableMeta | undefined,

@@ -31,7 +31,10 @@ export interface SentStatement {
 
 const decoder = new TextDecoder();
 
-/** A refusal must stay cheap, and only the author of a statement can follow a hint. */
+/**
+ * Whether a refused statement is worth trials. The client must have written it, since only its
+ * author can follow a hint. It must also be short and simple, so that refusing it stays cheap.
+ */
 export function isOwnAndShort({ sql, context }: SentStatement, error: TaosError): boolean {
   const isGenerated = context.isTranslated === true || context.clientAddress === '';
   const isCostly = sql.length >= LONG_STATEMENT_BYTES || isTooComplex(error);

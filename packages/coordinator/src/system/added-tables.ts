@@ -16,7 +16,7 @@ function bigints(names: string, fallback: number | null = null): SystemColumn[] 
   return names.split(' ').map((name) => Object.assign(bigint(name), { fallback }));
 }
 
-/** The table of something that TDnode does not have. */
+/** A table without rows, for a feature that TDnode does not have. */
 function empty(...columns: SystemColumn[]): SystemTable {
   return { columns, pages: () => [] };
 }
@@ -81,7 +81,10 @@ const GRANT = {
   cpu_cores: 'unlimited',
 };
 
-/** Every dnode runs queries and continuous queries. */
+/**
+ * Empty: TDnode has no special nodes for queries or continuous queries, since every dnode runs
+ * both.
+ */
 const specialNodes = empty(int('id'), ...texts('endpoint'), time('create_time'));
 
 /** Those of `information_schema`, by name. */

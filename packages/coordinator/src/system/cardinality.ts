@@ -1,4 +1,7 @@
-/** The tables of `information_schema` that show what makes the series: supertables, and their tags. */
+/**
+ * The tables of `information_schema` that count the child tables of each supertable, and the
+ * distinct values of each tag.
+ */
 import { ErrorCode, TaosError, mayAccess, vectorValue, type Column } from '@tdnode/common';
 import type { TableMeta } from '@tdnode/contracts';
 import { build } from '@tdnode/sql';
@@ -14,7 +17,10 @@ import {
 } from './system-table.ts';
 
 const TAG_NAME_BYTES = 65;
-/** A select keeps the distinct values in memory, so a large supertable gets one for each tag. */
+/**
+ * The approximate limit of tag values (tables times tags) that one select counts. A select keeps
+ * the distinct values in memory, so a large supertable needs a separate one for each tag.
+ */
 const VALUES_PER_SELECT = 200_000;
 
 const supertableColumns = [

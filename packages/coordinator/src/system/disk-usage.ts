@@ -26,8 +26,9 @@ const NOTHING = {
 type Totals = typeof NOTHING;
 
 /**
- * `ins_stable_disk_usage`: what each supertable and rollup takes on the leaders of its vgroups.
- * Every row counts the vgroups that did not answer, so that no condition can hide them.
+ * `ins_stable_disk_usage`: the space that each supertable and rollup takes on the leaders of its
+ * vgroups. The number of vgroups that did not answer is repeated in every row, so that no `where`
+ * condition can hide that the figures are incomplete.
  */
 export const diskUsageTable: SystemTable = {
   columns: [
@@ -41,7 +42,7 @@ export const diskUsageTable: SystemTable = {
   ],
   async *pages(scan) {
     for (const name of await databasesOf(scan)) {
-      // Usage is not known by child table.
+      // Usage is not known per child table, so a user who has only grants on tables sees none.
       if (!mayAccess(scan.user, { db: name, right: 'any' })) continue;
       const database = await scan.mnode.database(name);
       // It may have been dropped since it was listed.
@@ -69,7 +70,8 @@ async function usageRows(database: DbMeta, scan: Scan): Promise<Row[]> {
     }
   };
   await Promise.all(vgroups.map(ask));
-  // Without usage, an owner is known to be empty only if all vgroups have answered.
+  // An owner for which no vgroup has reported usage gets zeros if all vgroups have answered, and
+  // NULLs otherwise.
   const unreported = failures.length === 0 ? NOTHING : {};
   return Array.from(labels, ([owner, label]) => ({
     db_name: database.name,
@@ -80,7 +82,10 @@ async function usageRows(database: DbMeta, scan: Scan): Promise<Row[]> {
   }));
 }
 
-/** The columns that name each owner of a database. */
+/**
+ * The columns that name each *owner* of disk space in a database: a supertable, a rollup, all
+ * normal tables, or all dropped tables.
+ */
 async function labelsOf({ name: db, rollups = [] }: DbMeta, scan: Scan): Promise<Map<number, Row>> {
   const labels = new Map<number, Row>();
   for await (const rows of shown(scan, `show ${printName(db)}.stables`)) {

@@ -118,7 +118,8 @@ export class Narrowing {
     const values = items.flatMap((item) => (item.kind === 'string' ? [item.value] : []));
     if (!NAME_COLUMNS.has(column) || values.length < items.length) return undefined;
     this.#values.set(column, new Set(values.filter((value) => this.allows(column, value))));
-    // `allows` takes NULL for this text, but the condition does not.
+    // `allows` compares text, so it accepts a NULL cell for the string 'null', which the condition
+    // does not. Its decision is then not exact.
     return values.includes('null') ? undefined : column;
   }
 }

@@ -25,7 +25,10 @@ const bool = typed(SqlType.BOOL);
 const tinyint = typed(SqlType.TINYINT);
 const smallint = typed(SqlType.SMALLINT);
 
-/** A bare name is the base table's column, or else a string. */
+/**
+ * A column's definition, or only its name. A name stands for the base table's column of that name
+ * or, if there is none, for a string column.
+ */
 type Declared = string | SystemColumn;
 
 interface RecordedTable extends SystemTable {

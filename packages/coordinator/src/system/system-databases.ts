@@ -112,7 +112,8 @@ export async function readListing(
       const cells = columns.map(({ from, fallback = null }) => row[from] ?? fallback);
       if (!columns.every((column, i) => narrowing.allows(column.name, cells[i]))) continue;
       for (const at of unused) cells[at] = null;
-      // So `count(*)` keeps one array for all tables that were created together.
+      // Equal consecutive rows share one array. For `count(*)`, where only the timestamps are left,
+      // that is one array for all tables that were created together.
       const previous = rows.at(-1);
       const isRepeated = previous?.every((cell, at) => cell === cells[at]) === true;
       bytes += isRepeated ? REPEATED_ROW_BYTES : bytesOf(cells);
@@ -133,7 +134,8 @@ export async function readListing(
 /** The positions of the columns whose values cannot affect the result. */
 function unusedColumns(columns: readonly SystemColumn[], statement: SelectStatement): number[] {
   const named = new Set(Array.from(columnNamesOf(statement), (name) => name.toLowerCase()));
-  // A join may use columns that the statement does not name, and so may a window its timestamps.
+  // A join may use columns that the statement does not name, so it keeps all. Timestamps are always
+  // kept, because a window may use them without naming them.
   if (!readsOneTable(statement) || named.has('*')) return [];
   return columns.flatMap(({ name, type }, at) =>
     named.has(name.toLowerCase()) || type === SqlType.TIMESTAMP ? [] : at,

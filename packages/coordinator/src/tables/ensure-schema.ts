@@ -73,7 +73,10 @@ export async function ensureSchema(
   }
 }
 
-/** Why stored values forbid making a 64-bit column DOUBLE, if that is wanted and they do. */
+/**
+ * If the wanted shape turns a 64-bit integer column into DOUBLE, checks that its stored values
+ * allow that. Returns the reason if they do not.
+ */
 async function valueRefusal(
   { name: table, shape }: WantedTable,
   meta: TableMeta | undefined,

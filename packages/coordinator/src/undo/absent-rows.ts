@@ -7,14 +7,18 @@ import { isSameCell } from './earlier-values.ts';
 import { areStates, type UndoRun } from './undo-run.ts';
 import { conditionFor } from './undo-update.ts';
 
-/** Finds out which rows of a page lack their earlier values, since a write only counts those that it leaves out. */
+/**
+ * Reads a page's rows back, and records those that do not have their earlier values again. The
+ * restoring write only reports how many rows it has left out, not which.
+ */
 export async function noteAbsentRows(run: UndoRun, rows: EarlierRows): Promise<void> {
   const { progress, counts, session, environment } = run;
   const { db, name, stableName = name, schemaUid } = rows.tables[0]!.meta;
-  // The states of a rollup follow from the rows, or have nothing that could replace them.
+  // A rollup's states need no check: they are either derived from the rows, or there is nothing
+  // that could replace them.
   if (progress === undefined || areStates(run, schemaUid)) return;
   const { before, after, columns } = rows;
-  // No value reaches the client, so the right to write is enough.
+  // Read as root. No value reaches the client, so the user's right to write is enough.
   const reader = { ...session, user: 'root' };
   const correction = await openCorrection(
     build.deleteFrom(run.table ?? { db, name: stableName }, build.bool(true)),

@@ -45,7 +45,10 @@ export async function writeRows(
   throw undoFailed(`a row of table ${refusal.table} was refused: ${refusal.reason}`);
 }
 
-/** Only a row's own timestamp has a stored form that differs from its ticks. */
+/**
+ * The earlier rows, with their stored times converted to ticks. The two differ only for
+ * nanoseconds, and only in the first column.
+ */
 function inTicks({ before, columns }: EarlierRows, precision: Precision): RowSet['batch'] {
   if (precision !== 'ns') return before;
   const { rows, columns: vectors } = before;

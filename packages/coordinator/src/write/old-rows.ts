@@ -22,15 +22,19 @@ export interface OldRowEnvironment extends RemovalEnvironment {
   readonly cache: CatalogCache;
 }
 
-/** No `keep` is shorter, so newer rows need no look. */
+/** No `keep` is shorter than this, so newer rows need no inspection. */
 const YOUNG_DAYS = 1;
-/** A size limit may remove younger rows. Those of the last minute are the bulk of all writes, and get no look. */
+/**
+ * Replaces `YOUNG_DAYS` under a size limit, which may remove younger rows. Only rows of the last
+ * minute skip the inspection, since they are the bulk of all writes.
+ */
 const LIMITED_YOUNG_DAYS = 60_000 / MS_PER_DAY;
 
 /**
- * Tells one write of the rows that no query will count: those older than their supertable's `keep`,
- * and those in a window that a rollup can no longer change. They are stored all the same, as released
- * programs expect, unless the client has asked for an error. That comes before any row is sent.
+ * Warns one write about its rows that no query will count: those older than their supertable's
+ * `keep`, and those in a window that a rollup can no longer change. The rows are stored all the
+ * same, as released programs expect. If the client has asked for an error instead
+ * (`missing_history`), that is thrown before any row is sent.
  */
 export class OldRows {
   readonly #environment: OldRowEnvironment;
@@ -58,7 +62,7 @@ export class OldRows {
     return parts.some(({ payload }) => someSubmitGroup(payload, isOld));
   }
 
-  /** Finds the warnings for payloads that stay valid meanwhile. Throws TaosError. */
+  /** Finds the warnings for the payloads, which must stay valid until it ends. Throws TaosError. */
   async inspect(parts: readonly VgroupSubmit[]): Promise<void> {
     const { cache, mnode } = this.#environment;
     const groups = parts.flatMap(({ vgId, payload }) =>
@@ -81,7 +85,10 @@ export class OldRows {
     return withWarnings(result, [this.#expiredWarning, this.#lateWarning]);
   }
 
-  /** Describes the expired rows of the first supertable that has some which nothing reads. */
+  /**
+   * Returns the warning for the first supertable with expired rows that no rollup or continuous
+   * query will read either.
+   */
   async #findExpired(groups: readonly WrittenGroup[]): Promise<string | undefined> {
     const { mnode, featureLevel } = this.#environment;
     if (featureLevel() < Level.expiredWrites) return undefined;
@@ -93,7 +100,7 @@ export class OldRows {
       if (group.tsMin >= this.#timeAgo(keepDays, precision)) continue;
       asked.add(schemaUid);
       const days = await mnode.feed.usefulDays({ db, schemaUid });
-      // The database's own `keep` refuses what is older.
+      // No warning is needed: rows older than the database's own `keep` are refused anyway.
       if (days >= keep[2]) continue;
       const own = groups.filter((one) => one.table.schemaUid === schemaUid);
       const rows = countBefore(own, this.#timeAgo(days, precision));

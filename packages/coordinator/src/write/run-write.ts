@@ -70,7 +70,8 @@ export async function runWrite<Result>(
     if (await pausedForSplit(clock, failure, pauses++)) {
       source.recover(failure);
       round = 0;
-      // The pause may end with other tables, as when an undo replaces successors.
+      // The tables may have changed during the pause, as when an undo replaces successors, so allow
+      // another retry with a fresh catalog.
       isRetry = false;
       continue;
     }

@@ -37,7 +37,10 @@ export class Submission {
   readonly #vnodes: Pick<VnodeService, 'write'>;
   #storedTables: Set<number> | undefined;
   #storedRows = 0;
-  /** After an attempt with outdated tables that stored a part: the series that it left, and its error. */
+  /**
+   * Set after an attempt that stored some rows, and failed for the others because the cached tables
+   * were outdated. It has the tag hashes of the series that were not stored, and the error.
+   */
   #remainder: { readonly tagHashes: Set<number>; readonly error: TaosError } | undefined;
   #discardedRows = 0;
 
@@ -70,8 +73,9 @@ export class Submission {
    * payloads may be overwritten as soon as the call returns.
    */
   send(parts: readonly VgroupSubmit[]): Promise<TaosError | undefined> {
-    // If series have exchanged their tables since, `storedTables` has left out the wrong rows.
-    // A stored series that has merely got another table is sent again, as its client would.
+    // The retry must contain every series that the last attempt did not store. If one is missing,
+    // series have exchanged their tables since, and `storedTables` has left out the wrong rows. A
+    // stored series that has merely got another table is sent again, as its client would send it.
     if (this.#remainder !== undefined && !haveAll(parts, this.#remainder.tagHashes))
       return Promise.reject(this.#remainder.error);
     const isAtomic = parts.length === 1 && this.#storedTables === undefined;

@@ -21,7 +21,10 @@ import {
 import { mnodeFor, type UserMnode } from '../access/user-tables.ts';
 import { isStale, tagsChanged } from './write-errors.ts';
 
-/** Beyond this many for one supertable, tables are tested again. */
+/**
+ * The most tables per supertable whose test against the grants' condition is remembered. Evicted
+ * ones are tested again.
+ */
 const TESTED_MAX = 250_000;
 
 /** What the last lookup has said of a supertable or normal table. */
@@ -32,10 +35,13 @@ interface PermittedSchema {
 }
 
 /**
- * The services for the writes of a user with grants on tables. The mnode finds only those tables, but
- * writers cache them, and a change of tags notifies no cache. So each submit carries the hash of the
- * tags that were tested, and a vnode that has other ones refuses it. The writer then looks the
- * tables up again, as after any outdated submit.
+ * Wraps the mnode and the vnodes for the writes of a user with grants on tables. The mnode's
+ * lookups find only the permitted tables, but writers cache those, and no cache is told when a
+ * table's tags change.
+ *
+ * So the guard tests each table's tags against the grants' condition, and each submit carries the
+ * hash of the tested tags. If the table has other tags by then, the vnode refuses the submit. The
+ * writer then looks the tables up again, as after any outdated submit.
  */
 export class WriteGuard {
   readonly mnode: UserMnode;
@@ -107,7 +113,10 @@ export class WriteGuard {
   }
 }
 
-/** Adds the hashes by which the writer has found its tables. If both are known, they must agree. */
+/**
+ * Merges the hashes of the tested tags with those by which the writer has found its tables
+ * (`expected`). Throws if a table has both and they differ.
+ */
 function combined(tested: readonly number[], expected: Int32Array | undefined): readonly number[] {
   if (expected === undefined) return tested;
   return tested.map((hash, at) => {

@@ -20,7 +20,10 @@ export interface WritersParts {
   readonly vnodes: VnodeService;
   /** The memory for each of its two caches. */
   readonly cacheBytes: number;
-  /** It is one of many, and keeps no buffers between writes. */
+  /**
+   * Whether the set serves only one user. There may be many such sets, so they keep no buffers
+   * between writes.
+   */
   readonly isOfOneUser: boolean;
   readonly payloads: Payloads;
   readonly counts: PointCounter;

@@ -22,9 +22,12 @@ import type { CatalogCache } from '../catalog/catalog-cache.ts';
 /** What the slow query log shows for a write without SQL. */
 const TYPED_WRITE = Buffer.from('insert (typed rows)');
 
-/** The users with writers of their own. Those of the least recent one give way. */
+/** The most sets of writers for single users. Beyond it, the least recently used set is closed. */
 const OWN_WRITERS_MAX = 2048;
-/** Their share of the caches' memory. Such users seldom have tables in common, so few use it all. */
+/**
+ * The cache limit of each such set, as a share of `catalogBytes`. It can be generous: such users
+ * seldom have tables in common, so few of them reach it.
+ */
 const OWN_CACHE_SHARE = 1 / 4;
 
 type WriteRight = Exclude<Right, 'read'>;
@@ -123,7 +126,8 @@ export class Writes {
     const timezone = this.#options.zone().name;
     const session: Session = { user: context.user, db: undefined, timezone, dialect: 2 };
     const user = mnode.peekUser?.(session.user) ?? (await mnode.user(session.user));
-    // An mnode of an older release knows no such mark, and no user who would need it.
+    // Set `isSchemaless` only for a user who needs it. An mnode of an older release does not know
+    // that field, but it has no such users either.
     const marked = mayAccess(user, { db, right: 'write' })
       ? session
       : { ...session, isSchemaless: true };
@@ -139,7 +143,7 @@ export class Writes {
     }
   }
 
-  /** Writes typed rows for a statement, which is observed itself. */
+  /** Writes typed rows for a statement. The observer gets that statement, and not these writes. */
   readonly rows: Pick<RowWriter, 'write'> = {
     write: (write, session, signal) => this.#writeRows(write, session, signal),
   };
@@ -181,7 +185,10 @@ export class Writes {
   }
 }
 
-/** A rollup's states stand for stored rows, so adding one can change those in a result. */
+/**
+ * The right that a typed write needs. Writing a rollup's states needs `write`, not just `insert`:
+ * they stand for stored rows, so a new state can change what queries return for those rows.
+ */
 function rightToWrite({ sets, rule, mode = 'insert' }: RowWrite<TagInput>): WriteRight {
   if (mode !== 'insert' || sets.some(hasStates)) return 'write';
   return rightToInsert(rule);

@@ -13,7 +13,7 @@ export interface StoredTags {
 
 /** Moves the labels with these names to the overflow. */
 export function withOverflow(labels: Labels, names: ReadonlySet<string>): StoredTags {
-  // An object would reorder the names that are numbers.
+  // Build the JSON by hand, because a JavaScript object would reorder names that are numbers.
   const members = labels
     .filter(([name]) => names.has(name))
     .map(([name, value]) => `${JSON.stringify(name)}:${JSON.stringify(value)}`);

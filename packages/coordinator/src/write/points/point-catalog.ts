@@ -245,7 +245,11 @@ function groupOf({ name, stored: { schema, schemaUid }, series }: UnresolvedSeri
   };
 }
 
-/** A change that a user's limited rights do not cover refuses only the points that need it. */
+/**
+ * Turns MND_NO_RIGHTS into a reason for refusing points, if the user lacks `write` on the database
+ * (`isSchemaless`). Only the points that need the denied change are then refused. Any other error
+ * is rethrown.
+ */
 function reasonOfLimit(error: unknown, { isSchemaless }: Session): string {
   const isRefused = error instanceof TaosError && error.code === ErrorCode.MND_NO_RIGHTS;
   if (isSchemaless !== true || !isRefused) throw error;

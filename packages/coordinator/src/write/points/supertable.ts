@@ -31,11 +31,17 @@ export interface Supertable extends StoredFields {
   /** See `TableMeta`. */
   readonly permitted: Condition | undefined;
   readonly isLocked: boolean;
-  /** Equal for the supertables whose rows can be read and sent together; undefined if its rows cannot. */
+  /**
+   * A key for the layout of the columns. Supertables with the same key can have their rows read
+   * together, and sent in one shared group. Undefined if this one's rows cannot be shared.
+   */
   readonly likeness: string | undefined;
 }
 
-/** With more columns, the work per row outweighs that per supertable. */
+/**
+ * Wider supertables use no shared groups. Sharing saves work per supertable, which then matters
+ * less than the work per row.
+ */
 const MAX_SHARED_COLUMNS = 32;
 
 const NO_SCHEMA: Schema = { version: 0, columns: [], tags: [] };
@@ -66,7 +72,7 @@ export function supertableOf(name: string, table: TableMeta | undefined): Supert
 
 function likenessOf({ schema, keepDays, isLocked }: TableMeta): string | undefined {
   const { version, columns } = schema;
-  // Its own `keep` is checked for each supertable.
+  // A supertable with its own `keep` cannot share, because its rows are checked separately.
   if (keepDays !== undefined || columns.length > MAX_SHARED_COLUMNS) return undefined;
   if (columns.some(({ type }) => hasLength(type) || typeWidth(type) !== SHARED_VALUE_BYTES))
     return undefined;

@@ -56,7 +56,9 @@ export interface RowSetEnvironment {
   readonly payloads: Payloads;
   readonly account: Account;
   readonly nowMs: number;
-  /** Those of the write, or none below their feature level. */
+  /**
+   * The write's options for duplicates, or none if the cluster's feature level is too low for them.
+   */
   readonly duplicates: DuplicateOptions;
   /** For times in tags that are given as text. */
   readonly zone: TimeZone;
@@ -78,7 +80,10 @@ interface Targets {
   readonly schemas: TableSchema[];
 }
 
-/** What must be looked up or created first, and the table of the write for each new one. */
+/**
+ * What must be looked up or created first. `origins` maps each new child table to its entry in the
+ * write.
+ */
 interface Needs extends InsertNeeds {
   readonly origins: ReadonlyMap<ChildTable, RowSetTable<TagInput>>;
 }
@@ -162,13 +167,16 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     await loader.load(needs, this.#skipperOf(needs));
   }
 
-  /** Only a caller that learns of each refused row can do without some tables. */
+  /**
+   * Returns the function that skips a table which cannot be created, and refuses its rows.
+   * Undefined unless the write is partial and its result lists each refused row.
+   */
   #skipperOf({ origins }: Needs): SkipTable | undefined {
     const { isPartial, listsRefused = false, isImport = false } = this.#write;
     if (!isPartial || !(listsRefused || isImport)) return undefined;
     return (child, reason) => {
       const table = origins.get(child)!;
-      // The result could not tell of it.
+      // A table without rows cannot be skipped, because no refused row would report the failure.
       if (table.rows === 0) return false;
       this.#refusedTables.set(table, reason);
       return true;
@@ -343,7 +351,8 @@ export class RowSetSource implements WriteSource<RowsWritten> {
       this.#result = { ...this.#result, refusedRows: refusedRowsOf(groups.values()) };
     if (this.#write.isImport === true)
       this.#result = { ...this.#result, imported: { refusals: byReason(groups.values()) } };
-    // Without a NULL, merging has the same result, and the vnode need not look for stored rows.
+    // If no row has a NULL, `nullErases` changes nothing. Turning it off saves the vnode from
+    // looking for stored rows.
     const nullErases = duplicates.nullErases === true && [...groups.values()].some(hasNull);
     payloads.begin();
     for (const [schema, rows] of groups) {
@@ -364,7 +373,8 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     const { mode, copiedFrom } = this.#write;
     // A row also replaces an earlier one of the same write.
     if (mode === 'replace') return { precision, update: 1 };
-    // A pipe sends its source's WAL, whose rows are meant for `update` as it was created.
+    // A pipe sends the rows of its source's WAL. Those are meant for the value of `update` with
+    // which the database was created, not for an altered one.
     if (copiedFrom !== undefined && duplicates.rule === undefined)
       return { precision, update: this.#environment.cache.databaseOptions(database).update };
     const rule = duplicateRuleOf(duplicates, update);
@@ -421,7 +431,7 @@ function byReason(groups: Iterable<MeasurementRows>): RowsImported['refusals'] {
       positions.get(reason)!.push(lines[row]! - 1);
     }
   }
-  // The words for Telegraf would puzzle the author of a file.
+  // `EXPIRED` is worded for Telegraf, and would puzzle a user who imports a file.
   return Array.from(positions, ([reason, rows]) => ({
     reason: reason.replace(EXPIRED, 'Timestamp data out of range'),
     rows,
