@@ -14,8 +14,8 @@ export interface Bindings {
 }
 
 /**
- * The node of the literal whose token begins at `at` of a text. If that is a bound value, or is marked
- * as one, it is the node that `$1` gives.
+ * Returns the node for the literal whose token begins at `at` in `text`. If the literal is a bound
+ * value, or has `BOUND_MARK`, it gets the same node as the value of a parameter such as `$1`.
  */
 export function literalNode(
   literal: NumberLiteral | StringLiteral,

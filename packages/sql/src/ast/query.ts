@@ -130,8 +130,8 @@ export interface FromTable extends Span {
   readonly alias: string | undefined;
   readonly join?: JoinClause;
   /**
-   * Set within a view that a grant has opened: the logins whose rights on the table count, in place
-   * of the session's.
+   * Set for a table inside a view that is read through a grant on the view. The rights of these
+   * logins on the table are checked in place of the session's.
    */
   readonly readers?: readonly string[];
 }

@@ -11,7 +11,7 @@ export type RollupStatement = CreateRollup | AlterRollup | DropRollup | ShowCrea
 export interface RollupFunction {
   readonly name: string;
   readonly column: string | undefined;
-  /** Ms since 1970. Windows that begin earlier lack it. Only dumps need this. */
+  /** Ms since 1970. Windows that begin earlier lack this function. Only dumps need this. */
   readonly from?: number;
 }
 

@@ -73,7 +73,10 @@ export interface StreamClauses {
   readonly name: string;
   readonly fillsHistory: boolean;
   readonly watermarkMs?: number;
-  /** How long the result of an open window may be outdated: 0 for `at_once`. Default: it has none. */
+  /**
+   * How long the result of an open window may be outdated: 0 for `at_once`. If omitted, open
+   * windows have no results.
+   */
   readonly maxDelayMs?: number;
   /** The columns of the target that take the results, in their order. */
   readonly columns?: readonly string[];

@@ -12,7 +12,10 @@ export type TimeOffset =
 /** `next` is the position after the offset. */
 export type ReadOffset = TimeOffset & { readonly next: number };
 
-/** The unit of a plain number after a date. Unlike `d`, it follows the changes of the clocks. */
+/**
+ * The unit of a plain number after a date. Unlike `d`, which is always 24 hours, it follows
+ * daylight saving time.
+ */
 export const CALENDAR_DAYS = 'calendar days';
 
 /** Reads an offset such as `+ 1s` after a time, or `+ 1` after a date. Returns undefined if no sign follows. */

@@ -426,7 +426,10 @@ function addOffset(time: TagValue, offset: TimeOffset, context: ValueContext): C
   );
 }
 
-/** Days have 23 to 25 hours, so the result is the date of the noon that many times 24 hours away. */
+/**
+ * Adds calendar days to a date, which is a local midnight. Days have 23 to 25 hours, so it adds
+ * `days` × 24 + 12 hours to land near noon, and returns the start of that day.
+ */
 function addDays(date: TagValue, days: number, { precision, zone }: ValueContext): Converted {
   const ticksPerMs = BigInt(ticksPerSecond(precision) / 1000);
   const noonMs = Number(BigInt(date as number | bigint) / ticksPerMs) + (days + 0.5) * MS_PER_DAY;

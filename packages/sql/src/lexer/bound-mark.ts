@@ -18,7 +18,7 @@ export function isMarkedAt(text: string, start: number): boolean {
   );
 }
 
-/** The text for a column's name. */
+/** Removes the marks from a text, so that they do not appear in a column's name. */
 export function withoutMarks(text: string): string {
   if (!text.includes(BOUND_MARK)) return text;
   const lexer = new Lexer(text);

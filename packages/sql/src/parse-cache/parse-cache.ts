@@ -8,7 +8,7 @@ import { MAX_CACHED_LENGTH, plainSelectOf } from './shapes.ts';
 
 /** The size of the direct-mapped cache, a power of two. On a collision the later select wins. */
 const SLOTS = 1024;
-/** The bits of a slot below these depend on the dialect. */
+/** The dialect changes the low 6 bits of a slot's number, and the bindings change those above. */
 const BINDING_SHIFT = 6;
 
 interface CacheOptions {

@@ -3,9 +3,9 @@ import { Cursor } from './cursor.ts';
 import { parseWhole } from './statement.ts';
 
 /**
- * Whether the parser of dialect 2 gets past `word` after `before`, the start of a statement. In
- * queries it may not although the word is valid, because some, such as `left`, depend on the token
- * after them.
+ * Whether the parser of dialect 2 accepts `word` after `before`, the start of a statement. In
+ * queries the result may be false for a valid word, because the meaning of some words, such as
+ * `left`, depends on the token after them.
  */
 export function canFollow(before: string, word: string): boolean {
   // The last space tells the end of the word from the end of the text.

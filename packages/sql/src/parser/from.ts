@@ -53,7 +53,10 @@ function parsePivoted(cursor: Cursor, from: readonly ast.FromItem[]): ast.FromIt
   return [asSource(cursor, branch, parseAlias(cursor), branch.start)];
 }
 
-/** The subquery for a select that other syntax stands for. Column names may follow its alias. */
+/**
+ * Wraps a select that the parser has built for other syntax, such as a pivot, as a subquery in
+ * `from`. Consumes the column names that may follow its alias.
+ */
 function asSource(
   cursor: Cursor,
   branch: ast.SelectBranch,
@@ -110,7 +113,10 @@ function atJoin(cursor: Cursor): boolean {
   return ['join', 'outer', ...MODES].includes(cursor.peek().word);
 }
 
-/** Whether the current word belongs to the join that follows it. It is an alias if it qualifies any name. */
+/**
+ * Whether the current word belongs to the join that follows it. If the statement uses that word
+ * before a dot anywhere, it is a table's alias instead.
+ */
 function beginsJoin(cursor: Cursor): boolean {
   return ['join', ...SIDES].includes(cursor.peek().word) && !isUsedAsQualifier(cursor);
 }

@@ -1,6 +1,7 @@
 /**
- * PostgreSQL's named arguments. The parser moves each to its position, so the tree is that of a call
- * without names. Only the options of buckets keep theirs: a position does not say which one it is.
+ * PostgreSQL's named arguments. The parser moves each to its position, so the tree is that of a
+ * call without names. Only the options of functions such as `time_bucket` keep their names, because
+ * a position does not identify such an option.
  */
 import { isPostgresDialect, syntaxError } from '@tdnode/common';
 import type { Call, Expression } from '../ast/query.ts';

@@ -62,7 +62,7 @@ function parseTableLimit(cursor: Cursor): ast.TableLimit {
   return limit;
 }
 
-/** `none` is a keyword. */
+/** Parses the name of a privilege. `none` needs its own case, because it is a keyword. */
 function parsePrivilege(cursor: Cursor): Word {
   const { start, end } = cursor;
   return cursor.optionalKeyword('none')

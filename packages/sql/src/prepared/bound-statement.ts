@@ -45,7 +45,9 @@ export interface BindScope {
 export interface BoundSql {
   /** It has the values in it, as listings and logs show them. */
   readonly sql: Uint8Array;
-  /** Undefined if the text says it all. */
+  /**
+   * Undefined if the text alone is enough: it is an insert of values, or has marks on its values.
+   */
   readonly bindings?: Bindings;
 }
 
@@ -54,13 +56,21 @@ const LIST_SEPARATOR = ', ';
 const DEFINING_VERBS = new Set(['create', 'restore']);
 /** Dialect 3.3, which parses whatever the others do. */
 const LENIENT_DIALECT = 33;
-/** These take no cast, or would put its hex digits into a BINARY column. */
+/**
+ * Statements that cannot store bytes through a cast: they either accept no cast, or would put its
+ * hex digits into a BINARY column.
+ */
 const STORING_VERBS = new Set(['insert', 'import', 'update', 'create', 'alter']);
 
 /**
  * A statement with a value for each `?`. A value becomes one token, so it also serves where the
- * grammar has no expression: as a name, a count, an option, or the number of a duration. Wherever the
- * parser reads that token as an expression, it makes the node that `$1` gives.
+ * grammar has no expression: as a name, a count, an option, or the number of a duration. Wherever
+ * the parser reads that token as an expression, it makes the same node as for a parameter such as
+ * `$1`.
+ *
+ * For example, `select * from ? where v > ? limit ?` with 'd1', 5 and 10 becomes
+ * `select * from 'd1' where v > 5 limit 10`. Only the 5 is an expression, and its node has
+ * `isBound`.
  */
 export class BoundStatement {
   readonly #sql: string;
@@ -144,8 +154,9 @@ export class BoundStatement {
   }
 
   /**
-   * The statement as text alone: UTF-8, except for the bytes that an insert stores. Older releases
-   * gain nothing from marks.
+   * The statement as text alone, without `Bindings`: UTF-8, except for the bytes that an insert
+   * stores. With `hasMarks`, values get `BOUND_MARK` where they need it. Older releases ignore
+   * those marks.
    */
   toBytes({ hasMarks }: { readonly hasMarks: boolean }): Buffer {
     if (this.#isInsert && this.#needsCasts()) return this.#toRawBytes();
@@ -189,7 +200,10 @@ export class BoundStatement {
     return this.#values.some((value) => (isList(value) ? value.some(needsCast) : needsCast(value)));
   }
 
-  /** Saves most statements the parsing that `#resolveCompared` needs. */
+  /**
+   * A quick test of whether a string with capitals may be compared with `tbname`. It saves most
+   * statements the parsing in `#resolveCompared`.
+   */
   #mayCompareNames(): boolean {
     if (this.#isInsert || !/tbname/iu.test(this.#sql)) return false;
     const values = this.#values.filter((_, i) => !this.#placeholders[i]!.followsColumn);
@@ -265,7 +279,9 @@ export class BoundStatement {
     return hasMarks && this.#needsMark(literal, placeholder) ? marked(token) : token;
   }
 
-  /** Whether the literal might have another meaning than the value. */
+  /**
+   * Whether a value needs `BOUND_MARK`, because as a plain literal it might mean something else.
+   */
   #needsMark({ form, text }: BoundLiteral, placeholder: Placeholder): boolean {
     const { position, isInQuery, followsKeyword, followsColumn } = placeholder;
     if (this.#isInsert || !isInQuery) return false;
@@ -275,12 +291,16 @@ export class BoundStatement {
     // In `?h`, it is a part of a duration.
     if (/^[a-z]\b/iu.test(this.#sql.slice(position + 1, position + 3))) return false;
     if (form !== 'string') return form === 'integer' || form === 'number' || form === 'float';
-    // A mark also makes a name exact.
+    // A marked string is also compared with `tbname` in its exact case, so mark it only if a table
+    // has exactly that name.
     if (this.#comparedNames.has(text)) return this.#exactTables.has(text);
     return !followsColumn;
   }
 
-  /** An insert takes no cast, but is read as bytes. It is put together in Latin-1, where each character is one. */
+  /**
+   * Builds an insert whose strings hold raw bytes. An insert accepts no cast, but its parser reads
+   * bytes instead of text. It is put together in Latin-1, where each character is one byte.
+   */
   #toRawBytes(): Buffer {
     const latin1 = (text: string): string => Buffer.from(text).toString('latin1');
     const tokens = (this.#values as readonly BoundLiteral[]).map((value, i) =>

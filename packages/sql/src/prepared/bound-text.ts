@@ -58,7 +58,11 @@ export function printLiteral(
   return `cast('${digits}' as varbinary(${digits.length}))`;
 }
 
-/** Text stands for the same bytes in every string type. Without a cast, hex digits would be text too. */
+/**
+ * Whether bound bytes must be printed as hex digits in a cast to VARBINARY: they are not valid
+ * UTF-8, or begin with `\x`. Other bytes are printed as a string, which means the same in every
+ * string type. Without the cast, the hex digits would be read as text.
+ */
 export function needsCast({ form, text }: BoundLiteral): boolean {
   if (form !== 'bytes') return false;
   const bytes = Buffer.from(text, 'latin1');

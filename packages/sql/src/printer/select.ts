@@ -77,7 +77,7 @@ function printItem(
   return alias === undefined ? value : `${value} as ${printAlias(alias)}`;
 }
 
-/** Those in strings and quoted names stay. */
+/** Removes white space, except inside strings and quoted names. */
 function withoutSpaces(sql: string): string {
   return sql.replaceAll(/'[^']*'?|`[^`]*`?|\s+/gu, (part) => part.trim());
 }

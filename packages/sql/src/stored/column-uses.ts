@@ -87,7 +87,7 @@ class Resolver<Column> {
     if (this.#visited.has(select)) return;
     this.#visited.add(select);
     for (const branch of branches) {
-      // Such a pivot groups by all other columns.
+      // A pivot without `group by` groups by all columns that it does not mention, so it uses all.
       if (branch.pivot?.keys.length === 0)
         this.uses.push(findIn(this.#sourcesOf(branch.from, undefined), ALL));
       for (const [at, item] of branch.from.entries()) {
@@ -144,7 +144,7 @@ class Resolver<Column> {
     let results = this.#results.get(branch);
     if (results !== undefined) return results;
     this.#results.set(branch, (results = new Results()));
-    // A pivot passes no column through, and only the binder knows the names of its own.
+    // A pivot passes no source column through, and only the binder knows its results' names.
     if (branch.pivot !== undefined) return results;
     for (const { expression, alias, text } of branch.items) {
       if (alias === undefined) for (const name of namesOfCols(expression)) results.addName(name);
