@@ -32,7 +32,7 @@ export interface Context extends ClusterContext {
   readonly work: ClusterWork;
   readonly operations: (dnodeId: number) => DnodeOperations;
   readonly caches: (dnodeId: number) => CacheService;
-  /** For a change that no record makes. */
+  /** Invalidates what selects have cached, after a change for which no sdb record is logged. */
   readonly invalidate: (change: ReadChange) => void;
   readonly streamRuns: LocalRuns<StreamProgress>;
   /** Pays for the memory of jobs. */

@@ -31,7 +31,7 @@ export interface JobService {
   kill(id: number, session: Session): AdminResult;
   showBackups(session: Session): Promise<AdminResult>;
   backupAges(): readonly BackupAge[];
-  /** Only while it is `read` does a database without an age have no backup. */
+  /** A database without a `BackupAge` is known to have no backup only while this returns `read`. */
   backupTarget(): BackupTargetState;
   /** See `Context.archiveNow`. */
   archiveNow(db: string, kind: 'forced' | 'last'): Promise<void>;

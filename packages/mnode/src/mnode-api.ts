@@ -158,9 +158,12 @@ export interface Mnode extends MnodeService {
   dnodeLost(dnodeId: number): void;
   /** Whether this mnode leads, and no other can have been elected without its knowledge. */
   readonly hasLease: boolean;
-  /** Resolves when that is known for the time of the call. Rejects like `requireLeader`. */
+  /**
+   * Resolves once it is known that no other leader existed at the time of the call. Rejects like
+   * `requireLeader`.
+   */
   awaitLease(): Promise<void>;
-  /** For how much longer that is known; Infinity if no other mnode can be elected. */
+  /** For how much longer `hasLease` is sure to hold; Infinity if no other mnode can be elected. */
   readonly leaseMs: number;
   /** The last leader before this one, if its lease is known to have ended. */
   readonly predecessor: Predecessor | undefined;

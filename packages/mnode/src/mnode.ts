@@ -368,8 +368,9 @@ class LocalMnode implements Mnode {
   async #createCluster(): Promise<void> {
     const { sdb, clock, dnode, logger, config, cluster } = this.#context;
     const created = clock.now();
-    // Root's SCRAM verifier cannot be derived later, and a cluster without settings counts as
-    // upgraded. So both are part of the first change, which needs their level.
+    // The cluster's first batch must include root's SCRAM verifier, which cannot be derived later,
+    // and the settings, without which the cluster would count as upgraded from an older release.
+    // Both need a feature level, so the level is raised first.
     const level = Math.min(config.maxFeatureLevel ?? Level.base, Level.clusterSettings);
     if (level > Level.base) await sdb.propose([{ kind: 'setFeatureLevel', level }]);
     const users = await firstUsers(this.#context, created);
@@ -451,7 +452,8 @@ class LocalMnode implements Mnode {
   }
 
   #checkToken(name: string, token: string): UserMeta {
-    // Under the name of its user, a limited token would escape its limits.
+    // A limited token is accepted only under its own login. Under the name of its user, it would
+    // get all of that user's rights.
     const user = tokenOwner(token) === name ? findLogin(this.#context.sdb.state, name) : undefined;
     const found = validToken(user, token, this.#context.clock.now());
     if (user === undefined || found === undefined) throw wrongLogin(name, 'token');
@@ -465,7 +467,8 @@ class LocalMnode implements Mnode {
   async user(name: string): Promise<UserMeta> {
     const { sdb, cluster } = this.#context;
     this.requireLeader();
-    // Every write begins here or in `peekUser`, and then uses cached names.
+    // Every write looks up its user here or in `peekUser`, and then uses cached table names. So
+    // this is where the leader checks that no other leader can have renamed tables.
     if (!cluster.cacheLeases.hasOwn()) await sdb.awaitLease(this.#context.clock.monotonic());
     return userMetaOf(requireUser(this.#context, name));
   }
@@ -559,7 +562,8 @@ class LocalMnode implements Mnode {
 
   async ensureSeries(request: SeriesRequest, rowsFollow = false): Promise<readonly SeriesTable[]> {
     try {
-      // The vnodes must have the new tables of a limited writer before they can test them.
+      // For a writer with grants on only some tables, the vnodes test the new tables against those
+      // grants, and so must have them first. `rowsFollow` would skip that wait.
       return await ensurePermittedSeries(this.#context, request, (some, isLimited) =>
         this.#series.ensure(some, rowsFollow && !isLimited),
       );

@@ -54,7 +54,10 @@ function unplaced(load: VgroupLoad): BalanceVgroup {
   return { ...load, ...nowhere, vgId: 0, move: undefined, leader: undefined };
 }
 
-/** Counts the first replicas on each dnode. For a spread database, those of others only break ties. */
+/**
+ * Counts, for each dnode, the vgroups whose first replica (normally the leader) is there. If `db`
+ * is spread, the vgroups of other databases weigh so little that they only break ties.
+ */
 function firstsIn(layout: Layout, db: BalanceDatabase): Map<number, number> {
   const pieces = layout.allPieces();
   const firsts = new Map<number, number>();

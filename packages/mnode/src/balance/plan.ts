@@ -4,15 +4,17 @@
  * next.
  *
  * Priorities:
- * - The moves that protect data (required-moves.ts). If one starts, the rest wait for the next plan.
+ * - The moves that protect data (required-moves.ts). If one starts, the rest wait for the next
+ *   plan.
  * - Relieve the disks that are full.
  * - Even out each spread database by its bytes and writes (spread-plan.ts).
  * - Even out TDengine's scores, with the vnodes of the other databases.
  *
- * Planning terminates, because no kind of move undoes an earlier kind. None but the first adds to
- * the replicas that share a zone, or fills a disk so far that it needs relief. A move for load
- * lowers the sum that `Evenness` describes, which the other databases do not enter. A move for
- * scores strictly lowers the higher of two, so their descending list decreases lexicographically.
+ * Planning terminates, because no kind of move undoes the work of a higher priority. Only a move
+ * that protects data may put more replicas into one zone, or fill a disk so far that it needs
+ * relief. A move in a spread database lowers the sum that `Evenness` describes, which does not
+ * depend on the other databases. A move for scores strictly lowers the higher score of its two
+ * dnodes, so the list of all scores, sorted descending, decreases lexicographically.
  */
 import { Draft } from './draft.ts';
 import type { BalanceDnode } from './eligibility.ts';

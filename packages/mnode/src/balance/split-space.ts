@@ -4,15 +4,19 @@ import { roomText, type Purpose } from './space.ts';
 
 const MIB = 2 ** 20;
 
-/** The old vgroup is rewritten file by file, and no compaction makes a larger one. */
+/**
+ * The most extra space that rewriting the old vgroup needs. It is rewritten one file at a time, and
+ * no compaction makes a file larger than this.
+ */
 const MAX_REWRITE_BYTES = 8192 * MIB;
 
 /** By dnode, the space that new vgroups must leave for rewriting the old ones without the moved tables. */
 export type Rewrites = ReadonlyMap<number, number>;
 
 /**
- * Returns what a new vgroup with `partBytes` of live rows receives. An extracted part has neither
- * the other tables, nor the undo files and the retained WAL.
+ * Returns the bytes that are copied to a new vgroup with `partBytes` of live rows. With
+ * `isExtracted`, only those rows are copied. Otherwise the whole old vgroup is, including its other
+ * tables, undo files and retained WAL.
  */
 export function splitCopyBytes(
   whole: Pick<BalanceVgroup, 'copyBytes'>,

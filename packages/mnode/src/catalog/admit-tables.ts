@@ -9,7 +9,10 @@ import { placeTables, type TableAssignment } from './place.ts';
 
 /** A table in an mnode, without its name. */
 const MNODE_TABLE_BYTES = 45;
-/** A tag takes its id, type and length beside a string's bytes, or else about this much in all. */
+/**
+ * The memory of a tag value. A string takes `STRING_TAG_BYTES` for its id, type and length, plus
+ * its own bytes. Any other value takes about `NUMBER_TAG_BYTES` in all.
+ */
 const STRING_TAG_BYTES = 4;
 const NUMBER_TAG_BYTES = 8;
 
@@ -21,8 +24,9 @@ export interface SizedTable {
 }
 
 /**
- * Places new tables, past the vgroups whose dnodes have no memory for them, and counts that memory.
- * The caller must log them at once. Throws TableMemoryError if they fit nowhere.
+ * Places new tables, avoiding the vgroups whose dnodes have no memory for them, and counts their
+ * memory as used. The caller must log the tables at once. Throws TableMemoryError if they fit
+ * nowhere.
  */
 export function admitTables(
   context: Context,

@@ -135,7 +135,10 @@ async function alter(
   return withWarnings({ kind: 'affected', rows: 0, columns } as const, [warning]);
 }
 
-/** `undo last` must find the user's own change, and not the one with which a continuous query follows it. */
+/**
+ * The user under which a change is listed for `undo`. When a continuous query alters its result
+ * table, that is the server, so that `undo last` still finds the user's own change.
+ */
 function authorOf({ user, isForResults }: Session): string {
   return isForResults === true ? SERVER_USER : user;
 }
@@ -397,7 +400,8 @@ function renameTag({ name, newName, quoted }: RenameTag, entry: SchemaState): Sc
   const index = schema.tags.findIndex((tag) => tag.name === name);
   if (index < 0)
     throw new TaosError(ErrorCode.MND_TAG_NOT_EXIST, undefined, { detail: `${name} is not a tag` });
-  // Under another name it would count, and exceed the limits of tags.
+  // The overflow tag is exempt from the limits on tags only under its own name. Renamed, it would
+  // exceed them.
   if (isOverflowTag(schema.tags[index]!))
     throw invalidOperation('invalid tag name', `${name} holds labels, and cannot be renamed`);
   const tags = schema.tags.with(index, { ...schema.tags[index]!, name: newName });
@@ -436,7 +440,8 @@ async function setTag(
   await withAnnouncedTags(announcer, table.vgId, assignments, (proof) =>
     vnodes.write(table.vgId, 'change', encodeChanges([...changes, ...proof])),
   );
-  // A user might run `undo last`, which would take an earlier change. Dialect 2 answers as TDengine does.
+  // Without this warning, a user might run `undo last`, which would undo an earlier change instead.
+  // Dialect 2 gets no warning, because it responds as TDengine does.
   const warning = 'this cannot be undone, unlike an update of tags';
   return session.dialect === 2 ? done : withWarnings(done, [warning]);
 }

@@ -80,13 +80,16 @@ export interface DropOrigin {
 export interface Merge {
   /** The change that is being undone. */
   readonly undoId: number;
-  /** Nothing needs the successors, so they do not stay among the dropped tables. */
+  /** Whether the successors are dropped for good, because nothing needs them any more. */
   readonly isFinal: () => boolean;
   /** The records that follow the drop in its commit. */
   readonly records: () => readonly SdbRecord[];
 }
 
-/** Measures the tables that `find` returns for the continuous queries that read them, drops them, and returns them. */
+/**
+ * Drops the tables that `find` returns, and returns them. It first measures the time ranges of
+ * their rows, which become losses of the continuous queries that read them.
+ */
 export async function dropFound(
   context: Context,
   find: () => readonly TableMeta[],
@@ -160,7 +163,10 @@ function stepRecord(
   return { kind: 'softDropChildren', db, names, droppedAt: clock.now(), ...listed };
 }
 
-/** The losses of many tables are merged, and then only the id of their change can end them. */
+/**
+ * Marks the losses that a drop causes in continuous queries with the id of its change. The losses
+ * of many tables get merged, after which an undo can find and end them only by that id.
+ */
 function endingWithUndo(record: SdbRecord, undoId: number | undefined): SdbRecord {
   if (undoId === undefined || record.kind !== 'addSourceLosses') return record;
   return { ...record, losses: record.losses.map((loss) => ({ ...loss, undoId })) };

@@ -71,7 +71,9 @@ export function withGrant(context: Context, user: UserState, clause: RightsClaus
   return { grants: [...grants.filter((other) => other !== had), grant], tableGrants };
 }
 
-/** Runs `revoke`. One on a database also takes those rights on its tables. */
+/**
+ * Runs `revoke`. A revoke on a database also removes those rights from the grants on its tables.
+ */
 export async function revokeRights(
   context: Context,
   statement: RevokeRights,
@@ -94,12 +96,15 @@ export async function revokeRights(
   return withWarnings(done, [insertWarning({ ...user, ...after }, statement)]);
 }
 
-/** `revoke all` is `read` and `write`, and leaves no other right either. */
+/** `revoke all` is parsed as `read` and `write`, but removes every right. */
 function revokedRights({ rights }: RevokeRights): readonly Right[] {
   return rights.includes('read') && rights.includes('write') ? RIGHTS : rights;
 }
 
-/** A revoke that would seem to succeed, but change nothing, is refused. */
+/**
+ * Throws if the user would still have the right after the revoke, through a wider grant or because
+ * `write` includes `insert`. Such a revoke must not seem to succeed.
+ */
 function requireGone(user: UserState, { db, table }: RevokeRights, right: Right): void {
   if (!mayAccess(user, { db, right })) return;
   const { name } = user;

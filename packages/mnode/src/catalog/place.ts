@@ -80,7 +80,10 @@ function isOn(vgroup: VgroupState, dnodes: ReadonlySet<number>): boolean {
   return dnodes.size > 0 && holdersOf(vgroup).some((id) => dnodes.has(id));
 }
 
-/** A new vgroup is known to have none, and its first change guards its tags. */
+/**
+ * Gives a new vgroup an empty tag set. The set is valid from the start, because the vgroup has no
+ * tables yet, and its first change is `guardTags`.
+ */
 function firstTagValues(context: Context, vgId: number): SdbRecord[] {
   if (levelInForce(stateOf(context)) < Level.tagHistories) return [];
   const hashes = new Uint32Array(0);
@@ -151,13 +154,15 @@ function planWithReplicas(
   const settled = withSpace.filter(({ id }) => !awaitingDisk.includes(id));
   const onConnected = (least: number): number[][] | undefined =>
     placesOn(settled, least) ?? placesOn(withSpace, least) ?? placesOn(connected, least);
-  // A majority is enough only if there are dnodes for the other replicas, and they are known to be out.
-  // A full dnode is not out, and would get its replica at once.
+  // A vgroup may begin with only a majority of its replicas if the cluster has dnodes for the
+  // others, and those are known to be down. A dnode without memory for the tables (`fullDnodes`) is
+  // not down, so the balancer would give it the missing replica at once.
   const mayBeginPartly =
     !cluster.isAwaitingReports && maxReplicas(cluster) >= replica && fullDnodes.size === 0;
   const onMajority = (): number[][] | undefined =>
     mayBeginPartly ? onConnected(leastReplicas(db.options)) : undefined;
-  // Overfilling is worth it only for vgroups that have all their replicas.
+  // Putting too many tables into existing vgroups is better than a new vgroup that lacks replicas,
+  // but only if an existing vgroup has all of its own.
   const hasWholeVgroup = vgroups.some(({ replicas }) => replicas.length >= replica);
   const preferred = onConnected(replica) ?? (hasWholeVgroup ? undefined : onMajority());
   if (preferred !== undefined) return { plan, places: preferred };

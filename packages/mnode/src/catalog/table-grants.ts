@@ -91,7 +91,11 @@ export function withoutTableGrant(
   );
 }
 
-/** A revoke that names no grant is harmless if it is a repeat, but must not hide a slip. */
+/**
+ * Checks a revoke that matches no grant. Repeating a revoke is harmless, but a mistaken one must
+ * not seem to succeed. So this throws if the table does not exist, or if the user has the right
+ * through another grant on the table or on its supertable.
+ */
 function requireNothingToRevoke(
   context: Context,
   user: UserState,

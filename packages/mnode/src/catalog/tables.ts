@@ -76,7 +76,8 @@ export async function createSupertable(
   checkTableOptions(context, statement, { name, isSupertable: true, columns });
   const db = dbForNewTable(context, statement, session);
   if (db === undefined) return done;
-  // A supertable does not count, but a sender of ever new measurements must be stopped too.
+  // A supertable does not count towards `max_tables`. But a user at the limit may not create one
+  // either, or a writer of ever new measurements would never be stopped.
   requireWithinLimits(stateOf(context), [{ creator: creatorOf(stateOf(context), session) }]);
   const { keep: days } = statement;
   if (days !== undefined) checkSupertableKeep(db, days);
@@ -218,7 +219,10 @@ export function tableMeta(db: DbState, name: string): TableMeta | undefined {
   };
 }
 
-/** The states of a rollup may have any age, so its `keep` does not count. */
+/**
+ * Returns a supertable's own `keep` if that is shorter than the database's. The `keep` of a
+ * rollup's state table is ignored, because states of any age may be written.
+ */
 function shorterKeepOf(db: DbState, { name, keep }: SchemaState): { keepDays: number } | undefined {
   if (keep === undefined || keep >= db.options.keep[2] || isStateTableName(name)) return undefined;
   return { keepDays: keep };

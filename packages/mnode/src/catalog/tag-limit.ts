@@ -23,7 +23,10 @@ export interface TagLimit {
 export const WIDEST_TAGS: TagLimit = { bytes: TAG_BYTES_MAX, counted: countedTags };
 const NARROW_TAGS: TagLimit = { bytes: NARROW_TAG_BYTES_MAX, counted: (tags) => tags };
 
-/** Only dialect 3 exceeds TDengine's limit, unless the supertable's `existing` tags already do. */
+/**
+ * Returns the limit on a supertable's tags. TDengine's narrower limit applies, unless the session
+ * has dialect 3 at `Level.wideTags`, or the `existing` tags already exceed that limit.
+ */
 export function tagLimitOf(
   context: Context,
   { dialect }: Session,

@@ -61,7 +61,8 @@ export async function firstUsers(context: Context, created: number): Promise<Use
   if (problem !== undefined)
     throw invalidOperation('invalid password', `TDNODE_ROOT_PASSWORD is invalid: ${problem}`);
   const { salt, hash, verifier } = await hashPassword(password);
-  // A verifier shows that someone has chosen a password, and so that the cluster is in use.
+  // The default password gets no SCRAM verifier. A stored verifier counts as a sign that someone
+  // has chosen a password, and so that the cluster is in use.
   const isChosen = context.config.firstPassword !== undefined;
   const root = { name: ROOT_USER, privilege: 'super', created } as const;
   return [
@@ -210,7 +211,10 @@ function storedLimit(context: Context, maxTables: TableLimit): Pick<UserState, '
   return { maxTables };
 }
 
-/** In many settings, 0 means no limit. */
+/**
+ * Warns if a user has already reached its `max_tables`, and says how to lift the limit. An operator
+ * may have written 0, which in many other settings means no limit.
+ */
 function limitWarning(
   context: Context,
   { name, maxTables = Infinity }: UserState,

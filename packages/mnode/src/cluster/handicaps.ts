@@ -5,7 +5,10 @@ import { findSymptoms, type Symptom } from './symptoms.ts';
 import { dataOn, leaderOf, type ClusterView } from './view.ts';
 
 const CHECK_INTERVAL_MS = 500;
-/** A symptom must outlast a reconnect, and the next report of every dnode. */
+/**
+ * A symptom is confirmed only once it has lasted longer than a reconnect takes, and long enough for
+ * every dnode to report again.
+ */
 const CONFIRM_MS = 5_000;
 const CONFIRM_INTERVALS = 2;
 /** Keeps leaders away from a fault that comes and goes. */
@@ -63,7 +66,10 @@ export class Handicaps {
     return { cause, phase, reason: `${past}, and may lead again in ${seconds} s` };
   }
 
-  /** Returns why clients should use other dnodes: this one cannot reach a leader that those can. */
+  /**
+   * Returns why clients should avoid a dnode: it has no connection to a vgroup's leader that other
+   * dnodes can reach. Undefined if there is no such reason.
+   */
   unreadinessOf(dnodeId: number): string | undefined {
     const known = this.#cases.get(dnodeId);
     if (known?.phase !== 'confirmed' || known.symptom.cause !== 'link') return undefined;

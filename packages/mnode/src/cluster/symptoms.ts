@@ -5,7 +5,10 @@
 import type { FitnessReport } from '@tdnode/contracts';
 import type { ClusterView } from './view.ts';
 
-/** A starved dnode is stalled for this share of the time, and `STARVED_FACTOR` times the median. */
+/**
+ * A dnode is *starved* if it is stalled for at least this share of the time, and at least
+ * `STARVED_FACTOR` times as much as the median dnode.
+ */
 const STARVED_SHARE = 0.25;
 const STARVED_FACTOR = 4;
 
@@ -55,7 +58,8 @@ function brokenLinks(
 ): Map<number, Set<number>> {
   const links = new Map<number, Set<number>>();
   const add = (from: number, to: number): void => {
-    // Stalls break connections, which is no fault of the other end.
+    // A starved dnode's stalls break its connections, so such a link does not count against the
+    // dnode at the other end.
     if (isStarved(to)) return;
     links.set(from, (links.get(from) ?? new Set<number>()).add(to));
   };

@@ -8,8 +8,9 @@ import type { Liveness } from './liveness.ts';
 const MIB = 1024 ** 2;
 
 /**
- * What tables must leave of a dnode's limit: the memory of a busy server without tables, and a share
- * for the memtables and caches at their smallest. Larger figures would refuse tables that fit.
+ * The part of a dnode's `memoryLimit` that tables may not use: `SERVER_BYTES` for a busy server
+ * without tables, and `WORKING_SHARE` of the limit for the memtables and caches at their smallest.
+ * Larger figures would refuse tables that fit.
  */
 const SERVER_BYTES = 128 * MIB;
 const WORKING_SHARE = 1 / 16;
@@ -20,7 +21,10 @@ const MIN_TABLES_SHARE = 1 / 4;
 const ESTIMATE_MS = 1000;
 /** A replica that lacks new tables for this long is down or stuck, and takes no memory for them. */
 const UNREPORTED_MS = 30_000;
-/** The schemas of a database that are measured. It may have a million, one for each normal table. */
+/**
+ * How many schemas of a database are measured to estimate the size of all. There may be a million,
+ * one for each normal table.
+ */
 const SAMPLED_SCHEMAS = 256;
 
 /** The memory that new tables would take. */
@@ -60,16 +64,21 @@ export function tableAllowanceBytes(limitBytes: number): number {
 }
 
 /**
- * Knows what tables hold on each dnode, so that the mnode can refuse new ones before it logs them:
- * vnodes must apply whatever is logged. A dnode holds what its vnodes have reported, what was logged
- * for them since, and with an mnode the directory of all tables. One that has not reported its limit
- * refuses nothing.
+ * Estimates the memory that tables take on each dnode, so that the mnode can refuse new tables
+ * before it logs them. Afterwards it is too late, because vnodes must apply whatever is logged.
+ *
+ * A dnode's estimate is the sum of what its vnodes have reported, the tables that were logged for
+ * them since and, if it hosts an mnode, the directory of all tables. A dnode that has not reported
+ * its `memoryLimit` causes no refusal.
  */
 export class TableMemory {
   readonly #sdb: { readonly state: SdbState };
   readonly #liveness: Pick<Liveness, 'of'>;
   readonly #clock: Pick<Clock, 'monotonic'>;
-  /** By vgId, oldest first. A report may be a second old, in which tables can take 100 MB. */
+  /**
+   * The recently logged tables by vgId, oldest first. A vnode's report may be a second old, and the
+   * tables that are created in one second can take 100 MB.
+   */
   readonly #logged = new Map<number, Logged[]>();
   /** By dnode id: its last measurement, plus the tables that were admitted since. */
   readonly #estimates = new Map<number, number>();
@@ -93,7 +102,8 @@ export class TableMemory {
       if (limitBytes === undefined) continue;
       const allowedBytes = tableAllowanceBytes(limitBytes);
       if ((this.#estimates.get(dnodeId) ?? Infinity) + bytes <= allowedBytes) continue;
-      // The estimate only grows, so it would miss a purge.
+      // Measure again before refusing: the cached estimate only grows, so it misses the memory that
+      // a purge has freed.
       const heldBytes = this.#measure(dnodeId);
       this.#estimates.set(dnodeId, heldBytes);
       if (heldBytes + bytes <= allowedBytes) continue;

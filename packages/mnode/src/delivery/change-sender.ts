@@ -70,7 +70,10 @@ interface DeliveryState {
    * renumbering.
    */
   confirmed: number;
-  /** The vnode's position while a message that follows it is under way, and otherwise -1. */
+  /**
+   * While a message is in flight, the number of the last change that the vnode had applied before
+   * it. Otherwise -1.
+   */
   applied: number;
   /**
    * The number of the vnode's last change may differ from `confirmed`, so it is queried before
@@ -127,8 +130,8 @@ export class ChangeSender {
   }
 
   /**
-   * Identifies the history of changes that this leader knows a vgroup to have. The value is another
-   * once the vnode is found to have lost confirmed changes, or the leadership has ended.
+   * Returns a token for the history of changes that this leader knows a vgroup to have. The token
+   * is replaced when the vnode turns out to have lost confirmed changes, or the leadership ends.
    */
   historyOf(vgroup: VgroupState): symbol {
     return this.#deliveryOf(vgroup).history;
@@ -349,8 +352,9 @@ export class ChangeSender {
     if (after < delivery.confirmed) delivery.history = Symbol();
     delivery.confirmed = Math.min(delivery.confirmed, after);
     const { stored, coversFrom } = vgroup.tagValues;
-    // The vnode may have tags that are older than the set. Once it has its changes again, nothing
-    // would show that, so the set goes first.
+    // The vnode is behind the change from which the tag set is valid, so it may have older tag
+    // values that the set lacks. Once the vnode has caught up, nothing would reveal that, so the
+    // set is discarded before the missing changes are sent.
     if (stored !== undefined && after < coversFrom)
       return services.sdb.propose([{ kind: 'forgetTagValues', vgId }]);
     if (after < vgroup.changes.trimmed || delivery.isDiverged) return this.#resync(vgId, delivery);
@@ -359,7 +363,8 @@ export class ChangeSender {
     // sent even if it is empty, because the response confirms that they are.
     if (after === delivery.confirmed && after >= delivery.target && vgroup.hasBegun) return;
     const payloads = nextMessage(vgroup, after, delivery.target);
-    // Without a quorum, the message takes seconds to fail, so lookups do not wait for it.
+    // Release the lookups that need only the changes which the vnode has already applied. Without a
+    // quorum, the message below takes seconds to fail.
     if (vgroup.hasBegun) delivery.applied = after;
     settle(delivery, ({ number, stage }) => stage === 'applied' && number <= after, undefined);
     try {

@@ -1,7 +1,8 @@
 /**
- * A seal makes the writes to some tables of a vgroup wait. A vgroup has one at a time. It belongs either
- * to a sweep of expired tables, or to a coordinator that merges successors. That may fail at any moment,
- * so its seal has a lease.
+ * A *seal* makes the writes to some tables of a vgroup wait. A vgroup has at most one seal. It
+ * belongs either to a sweep of expired tables, or to a coordinator that merges successors during an
+ * undo. A coordinator may fail at any moment, so its seal lasts only for a lease, which it must
+ * renew.
  */
 import type { SdbRecord } from '@tdnode/contracts';
 import type { VgroupPlace } from '../cluster/view.ts';
@@ -18,7 +19,10 @@ interface Lease {
   endsAt: number;
 }
 
-/** By a vgroup's list of sealed tables, which every change of the seal replaces. A new leader has none. */
+/**
+ * Keyed by the array `VgroupState.sealed`. Every change of the seal replaces that array, and so
+ * ends the lease. A new mnode leader has no leases.
+ */
 const leases = new WeakMap<readonly number[], Lease>();
 
 /** The record that replaces a vgroup's seal. */
@@ -59,7 +63,7 @@ export async function leaseSeal(
     delivery = sender.catchUp([vgroup]);
   else return undefined;
   const lease = leases.get(vgroup.sealed);
-  // A slow delivery must not use the lease up.
+  // The lease begins only after the delivery, which may be slow.
   if (lease !== undefined) lease.endsAt = Infinity;
   try {
     const [failure] = await delivery;

@@ -9,7 +9,10 @@ import { Age } from '../shortage/kept-items.ts';
 
 const INTERVAL_MS = 60_000;
 const URGENT_INTERVAL_MS = 3000;
-/** A cut is repeated for this long, because continuous queries may hold back a part of it at first. */
+/**
+ * How long the order to remove rows for `max_size` is repeated. Continuous queries may at first
+ * hold some of those rows, which a later order can then remove.
+ */
 const CUT_LIFE_MS = 60_000;
 
 /** The last orders for one database. */

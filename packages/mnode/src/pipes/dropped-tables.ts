@@ -50,8 +50,10 @@ export function droppedTables(db: DbState, uids: readonly number[]): DroppedSche
 }
 
 /**
- * Each child table has a drop of its own, and a pipe makes several requests per element. It tells the
- * tables of an element apart by their names, and sends the later of two namesakes last.
+ * Merges consecutive entries of the same schema. Each dropped child table arrives as an entry of
+ * its own, and a pipe makes several requests per entry. A repeated table name begins a new entry,
+ * because the pipe tells the tables of one entry apart by name, and must send the later table of
+ * that name last.
  */
 function joinNeighbours(schemas: readonly DroppedSchema[]): DroppedSchema[] {
   const joined: (DroppedSchema & { tables: DroppedSchema['tables'][number][] })[] = [];

@@ -119,7 +119,8 @@ async function recordDelete(
   ended: readonly string[],
 ): Promise<string[]> {
   const { from, to, copiedFrom, tables, uids = [] } = deletion;
-  // The losses are recorded when the delete begins.
+  // The losses of continuous queries are recorded only by the call at the start of the delete, in
+  // which `ended` is empty.
   const measured = ended.length > 0 ? undefined : await measureDeletion(context, deletion);
   const db = dbByName(context, deletion.db);
   const of = db.schemaByUid.get(deletion.schemaUid);

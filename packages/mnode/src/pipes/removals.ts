@@ -108,9 +108,13 @@ export function dropRemovalRecords(
 }
 
 /**
- * The removals for merged successors whose names differ from their predecessors'. Each has a copy of its
- * own, and its rows now reach the predecessor's copy too. A pipe with deletes drops the extra copy. Any
- * other only deletes these times from it, since it may also have the history of an earlier table.
+ * Returns the removals that pipes need after an undo has merged successors into dropped tables of
+ * other names.
+ *
+ * On a pipe's target, each such successor has a copy of its own, and its rows now reach the copy of
+ * the restored table too. A pipe that copies deletes drops the successor's copy. These removals are
+ * for the other pipes. They delete only the successors' time range from that copy, since it may
+ * also have the history of an earlier table.
  */
 export function mergeRemovalRecords(
   context: Context,
@@ -124,7 +128,7 @@ export function mergeRemovalRecords(
   const withDeletes = pipesCopyingRemovals(db, [of.name]);
   const others = pipesOf(db).filter((pipe) => !withDeletes.includes(pipe));
   const fields = { part: { kind: 'rows', from, to }, copiedFrom: 0, notBefore: 0 } as const;
-  // The drop's removals are in the same commit, and have the usual ids.
+  // The same commit has the removals for dropping the successors, so these need different ids.
   return removalRecords(context, place, fields, () => successors, others).map((record) => ({
     ...record,
     removal: { ...record.removal, id: `${record.removal.id}.merged` },

@@ -15,8 +15,9 @@ const ATTEMPTS = 2;
 const EVERYTHING: CatalogChange = { db: '', table: undefined };
 
 /**
- * Waits out the silent dnodes before a rename, so that none uses a name that is already free. Below
- * `Level.cacheLeases`, it throws unless each dnode responds or is known not to run.
+ * Called before a rename. Waits until each dnode has responded or its cache lease has ended, so
+ * that none still uses a name that is already free. Below `Level.cacheLeases`, it throws unless
+ * each dnode responds or is known not to run.
  */
 export async function requireReachableCaches(context: Context): Promise<void> {
   const failures = await sendToOthers(context, []);
@@ -56,7 +57,10 @@ async function sendToOthers(
   return failures.filter((failure) => failure !== undefined);
 }
 
-/** Leases that are granted from now on need no wait, because they come with the changes. */
+/**
+ * Sends the changes to a dnode, and waits until it confirms them or its current lease ends. A later
+ * lease needs no wait, because the response that grants it includes the changes.
+ */
 async function sendOrOutwait(
   context: Context,
   dnodeId: number,

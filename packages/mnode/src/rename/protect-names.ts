@@ -63,7 +63,8 @@ function useOfName(needs: Needs, table: TableMeta, readsSupertable: boolean): st
   if (entry.kind !== 'view' && needs.reads(table.db, ({ uid }) => uid === table.uid))
     return 'reads';
   if (table.kind !== 'child' || !readsSupertable) return undefined;
-  // Without `tbname`, its partitions do not depend on the names of tables.
+  // If the statement does not mention `tbname`, its partitions do not depend on the names of
+  // tables.
   if (!entry.sql.toLowerCase().includes('tbname')) return undefined;
   if (target?.kind === 'stable') return 'names a result table after';
   return hasNameAsString(entry, table.name) ? 'compares tbname with the name of' : undefined;

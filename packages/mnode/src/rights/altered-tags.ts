@@ -11,8 +11,9 @@ import { tablesInScope, type TestedTable } from './permitted-tables.ts';
 import { TableRights } from './table-rights.ts';
 
 /**
- * The records by which grants follow a renamed tag. Throws if a grant needs a tag that is dropped:
- * a new tag of its name would be NULL in all tables, and could open them all.
+ * Returns the records that rename a tag in the conditions of grants. Throws if the action drops a
+ * tag that a condition uses: a new tag with that name would be NULL in all tables, and so could
+ * make the condition true for them all.
  */
 export function followAlteredTag(
   state: SdbState,

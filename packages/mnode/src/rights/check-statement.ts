@@ -109,13 +109,16 @@ const RULES: { readonly [K in keyof ByKind]?: TableRule<ByKind[K]> } = {
   createView: passes,
 };
 
-/** Each once, since one statement may create thousands of tables. */
+/** The distinct supertables of a statement, which may create thousands of tables. */
 function supertablesOf({ entries }: CreateChildTables): Iterable<TableName> {
   const names = entries.map((entry) => entry.stable);
   return new Map(names.map((name) => [printTableName(name), name])).values();
 }
 
-/** `if exists` passes over a hidden table as over a missing one. */
+/**
+ * Checks `drop table`. A table that no grant covers counts as missing: with `if exists` it is
+ * removed from the statement, and otherwise it causes the same error as a missing table.
+ */
 async function withoutHidden(statement: DropTable, named: NamedTables): Promise<DropTable> {
   const entries: DropTable['entries'][number][] = [];
   for (const entry of statement.entries) {
@@ -156,7 +159,10 @@ class NamedTables {
     return table;
   }
 
-  /** A change of a supertable concerns all its child tables. */
+  /**
+   * Throws if the user's grants cover only some child tables of a supertable, because altering or
+   * dropping the supertable affects them all.
+   */
   requireWhole(table: TableMeta | 'view'): void {
     if (table === 'view' || table.kind !== 'stable' || table.permitted === undefined) return;
     throw this.#rightsIn(table.db).refusal(table.name, 'write', 'all tables of ');

@@ -15,8 +15,8 @@ import type { DbState, SchemaState } from '../sdb/db-state.ts';
 const bound = new WeakMap<TableGrant, { schema: Schema; result: Condition | TaosError }>();
 
 /**
- * The filter of a grant that has a condition, or the reason why that does not fit the supertable. A
- * restore can bring back a supertable from before one of its tags.
+ * Binds a grant's condition to the supertable's tags. Returns an error instead if the condition
+ * does not fit them, as after a restore of the supertable from before one of the tags was added.
  */
 export function conditionOfGrant(
   grant: TableGrant,

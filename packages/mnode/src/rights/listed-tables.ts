@@ -89,7 +89,8 @@ export class ListedTables {
     const names = new Set<string>();
     if (typeof scope === 'boolean') return scope || names;
     const fragment = namesFragment(schema.uid, scope);
-    // Read together with the list of vgroups, so that a split hides no table.
+    // Take each `lastSplit` at the same moment as the list of vgroups, so that no table is missed
+    // if a split moves it meanwhile.
     const places = shownVgroups(db).map((vgroup) => ({ vgroup, ...vgroup.marks }));
     const reading = places.map(async ({ vgroup, lastSplit }) => {
       await awaitVgroup(this.#context, { db, vgroup });
@@ -105,7 +106,10 @@ export class ListedTables {
   }
 }
 
-/** Clients list databases and supertables when they connect, which an outage must not prevent. */
+/**
+ * Returns `unknown` in place of a TaosError, and rethrows any other error. Clients list databases
+ * and supertables when they connect, so an unavailable vgroup must not make those listings fail.
+ */
 function unknownIn<T>(error: unknown, unknown: T): T {
   if (error instanceof TaosError) return unknown;
   throw error;

@@ -1,7 +1,10 @@
 /**
- * The rights of a login. A limited token is stored as a user without a password, under the name of
- * its login, so that its grants follow renames, drops and restores like any others. It may do only
- * what both that entry and its user may.
+ * The rights of a *login*, which is a user or a limited token: a token that has only some of its
+ * user's rights.
+ *
+ * A limited token is stored as a user without a password, under the name of its login, so that its
+ * grants follow renames, drops and restores like any others. It may do only what both that entry
+ * and its user may. These stored entries are the login's *holders*.
  */
 import {
   ALL_DATABASES,
@@ -21,7 +24,7 @@ import type { UserState } from '@tdnode/contracts';
 import type { SdbState } from '../sdb/state.ts';
 import { objectOfGrant } from '../sdb/table-grants.ts';
 
-/** By the token's entry. */
+/** Caches the results of `combine`, by the token's stored entry. */
 const combined = new WeakMap<UserState, { readonly user: UserState; readonly login: UserState }>();
 
 /** A user, or a limited token with the settings of its user. Undefined if there is no such login. */
@@ -61,13 +64,20 @@ export function limitedTokensOf({ users }: SdbState, user: string): UserState[] 
   return [...users.values()].filter(({ name }) => name !== user && userOfLogin(name) === user);
 }
 
-/** The login without its grants on dropped tables, which must not even show it their database. */
+/**
+ * Returns the login without its grants on dropped tables. Such a grant must not even let the login
+ * see the table's database.
+ */
 export function withGrantsInForce(state: SdbState, login: UserState): UserState {
   const tableGrants = login.tableGrants?.filter((grant) => objectOfGrant(state, grant));
   return tableGrants === undefined ? login : { ...login, tableGrants };
 }
 
-/** Its `tableGrants` only say where to look. `TableRights` asks both holders about each table. */
+/**
+ * Returns a limited token's login: its user's settings, with the rights that both have. The
+ * result's `tableGrants` only show in which databases the login may have rights on tables. For a
+ * particular table, `TableRights` checks the user and the token separately.
+ */
 function combine(user: UserState, token: UserState): UserState {
   const { tableGrants: _own, ...settings } = user;
   const grants = databaseGrantsOf(token).flatMap((limit) =>
@@ -85,7 +95,10 @@ function overlapOf(a: Grant, b: Grant): Grant[] {
   return isShared ? [withRights({ ...a, db }, rights)] : [];
 }
 
-/** The holder's grants on tables, with only the rights that the other has somewhere in their databases. */
+/**
+ * Returns the table grants of `holder`, each reduced to the rights that `other` has on the grant's
+ * database or on any table in it.
+ */
 function sharedWith(holder: UserState, other: UserState): NonNullable<UserState['tableGrants']> {
   return (holder.tableGrants ?? []).flatMap((grant) => {
     const isShared = (right: Right): boolean =>

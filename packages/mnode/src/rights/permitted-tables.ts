@@ -1,4 +1,7 @@
-/** Applies `TableRights` to tables that are named. Their tags are in the vnodes, which are asked. */
+/**
+ * Applies `TableRights` to the tables that a request names. Only vnodes store tag values, so they
+ * test the conditions on tags.
+ */
 import type { Column, NeededRight, TagValue, VgId } from '@tdnode/common';
 import {
   NO_TAG_HASH,
@@ -82,8 +85,9 @@ export async function awaitVgroup(
 }
 
 /**
- * Each table with its `permitted` condition, if it has one, or undefined if the rights do not hold
- * on it. They hold on a supertable if a grant could cover one of its child tables.
+ * Returns each table, or undefined in its place if the rights do not hold on it. If the grants
+ * cover only some tables of its schema, the table gets their condition as `permitted`. The rights
+ * hold on a supertable if a grant could cover one of its child tables.
  */
 export async function permittedTables(
   context: Context,
@@ -134,7 +138,7 @@ export async function usableTables(
   return permitted;
 }
 
-/** A list leaves out what it may not show. */
+/** Whether the rights are those of a listing, which omits forbidden tables instead of failing. */
 function isForLists(rights: readonly NeededRight[]): boolean {
   return rights.every((right) => right === 'any' || right === 'tags');
 }
@@ -154,7 +158,8 @@ export async function lookedUpFor(
   const views = all.filter((view) => rights.every((right) => tableRights.hasView(view, right)));
   const viewReaders = views.map((view) => tableRights.readersOf(view));
   const usable = await usableTables(context, tableRights, rights, tables);
-  // An undo may have put a table's predecessor in its place during that check.
+  // During that check, an undo may have replaced a table with the dropped one of the same name. If
+  // a table was rejected and its name now has another uid, check that table instead.
   for (const [at, table] of tables.entries()) {
     const current = table !== undefined && usable[at] === undefined && tableMeta(db, table.name);
     if (current && current.uid !== table.uid)

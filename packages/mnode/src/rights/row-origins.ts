@@ -10,10 +10,13 @@ export interface ObjectName {
   readonly name: string;
 }
 
-/** Finds the tables whose rows a reader of a view, or of a continuous query's results, gets without a right on them. */
+/**
+ * Finds the tables behind a view or a continuous query's results. A reader of those gets data from
+ * these tables without needing a right on them.
+ */
 export class RowOrigins {
   readonly #state: SdbState;
-  /** By their records. */
+  /** The stored statements, by their records in the sdb. */
   readonly #statements: ReadonlyMap<object | undefined, StoredEntry>;
   readonly #known = new Map<string, ReadonlySet<string>>();
 
@@ -41,7 +44,8 @@ export class RowOrigins {
     const database = this.#state.dbs.get(db);
     if (database === undefined) return [];
     const view = database.views.get(name);
-    // Its reader needs rights of their own on what it names.
+    // A view with `sql security invoker` exposes nothing: its reader needs rights on the tables
+    // that it names.
     if (view?.isInvoker === true) return [];
     const table = tableMeta(database, name);
     if (table?.stableName !== undefined) return [{ db, name: table.stableName }];

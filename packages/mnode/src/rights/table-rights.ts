@@ -38,7 +38,10 @@ export function requireSomeTable(
   requireAccess(user, accesses);
 }
 
-/** What some logins may all do in one database, by the grants at its construction. */
+/**
+ * The rights that all of the given logins have in one database. It uses the grants as they are when
+ * it is constructed.
+ */
 export class TableRights {
   readonly db: DbState;
   readonly #state: SdbState;
@@ -80,9 +83,11 @@ export class TableRights {
   }
 
   /**
-   * The logins with whose rights a view's tables are read. A grant on the view lends the rights of
-   * its owner, unless it has `sql security invoker`. A token that is limited to the view has only
-   * those of its user.
+   * Returns the logins with whose rights a view's tables are read. For each login, that is:
+   * - the view's owner, if the login's user has a grant on the view, and the view does not have
+   *   `sql security invoker`;
+   * - otherwise the token's user, if the login is a token that is limited to the view;
+   * - otherwise the login itself.
    */
   readersOf(view: ViewDefinition): string[] {
     const readers = this.#logins.map((login) => {
@@ -113,7 +118,10 @@ export class TableRights {
       .some(({ grant }) => grant.table === view && allows(grant, right));
   }
 
-  /** Grants add to each other. One on a child table is one on its supertable, for that name only. */
+  /**
+   * The union of a holder's grants on a schema. A grant on a child table counts as a grant on its
+   * supertable with a condition on `tbname`.
+   */
   #scopeOf(holder: UserState, schema: SchemaState, right: NeededRight): Scope {
     if (this.#hasAll(holder, right)) return true;
     const scopes: Scope[] = [];

@@ -1,4 +1,11 @@
-/** The warnings for a statement after which a user's grant by tag no longer keeps other rows away. */
+/**
+ * Warns when a statement lets a user reach rows that the user's grant with a tag condition leaves
+ * out.
+ *
+ * For example, a user may read `meters` only where `site = 1`. A further grant on all of `meters`
+ * makes that condition void, because grants add up. A grant on a view of `meters` *bypasses* it,
+ * because the view reads with its owner's rights.
+ */
 import { ALL_DATABASES, RIGHTS, allows, grantedRights, mayAccess, tableKey } from '@tdnode/common';
 import type { TableGrant, UserState } from '@tdnode/contracts';
 import { printTableName, type RightsClause } from '@tdnode/sql';
@@ -11,7 +18,10 @@ import { outlineStored } from '../stored/stored-graph.ts';
 import { realUsers } from './logins.ts';
 import { RowOrigins, type ObjectName } from './row-origins.ts';
 
-/** A grant on a view, or on the results of a continuous query, that passes by a grant by tag. */
+/**
+ * A grant (`wide`) on a view or on the results of a continuous query, through which a user can read
+ * rows that the condition of another grant (`byTag`) leaves out.
+ */
 interface Bypass {
   readonly user: string;
   readonly byTag: TableGrant;
@@ -19,7 +29,10 @@ interface Bypass {
   readonly isView: boolean;
 }
 
-/** The warning for a grant that the user has just got. The grant by tag may come first or last. */
+/**
+ * The warning for a grant that the user has just got. That may be either the grant with the tag
+ * condition or the wider one.
+ */
 export async function wideningWarning(
   context: Context,
   user: UserState,
@@ -36,7 +49,10 @@ export async function wideningWarning(
   return bypassWarning(bypasses.filter(({ byTag, wide }) => isGranted(byTag) || isGranted(wide)));
 }
 
-/** The warning for a view that has just been stored. It may be granted already, or be read by one that is. */
+/**
+ * The warning for a view that has just been stored. A user may already have a grant on this view,
+ * or on another view that reads it.
+ */
 export async function newViewWarning(
   context: Context,
   view: ObjectName,
@@ -57,7 +73,10 @@ function hasGrantByTag({ tableGrants = [] }: UserState): boolean {
   return tableGrants.some(({ condition }) => condition !== '');
 }
 
-/** For a grant on the same supertable, on its database, or on one of its child tables. */
+/**
+ * Warns if the new grant adds tables to those of a grant with a condition. The new grant may be on
+ * the same supertable, on its database, or on one of its child tables.
+ */
 function liftedConditionWarning(
   state: SdbState,
   { name: user, tableGrants = [] }: UserState,
@@ -94,7 +113,7 @@ function bypassesOf(state: SdbState, user: string, origins: RowOrigins): Bypass[
   const limits = grants.filter((grant) => isLimiting(state, user, grant, grants));
   return grants.flatMap((wide) => {
     const object = objectOfGrant(state, wide);
-    // A grant on one child table is a choice of rows, like a condition.
+    // A grant on one child table selects rows on purpose, as a condition does, so it is no bypass.
     if (object === undefined || object.kind === 'child' || wide.condition !== '') return [];
     const tables = origins.of(nameOf(wide));
     const passed = limits.filter(({ db, table }) => tables.has(tableKey(db, table)));

@@ -38,7 +38,11 @@ export function rollupMetas(db: DbState, level: number): RollupMeta[] {
   });
 }
 
-/** From the creation of a recursive rollup on, its base has computed and kept what that needs. */
+/**
+ * Describes the base of a recursive rollup. Since that rollup's creation at `createdMs`, the base
+ * has computed and kept all that the rollup needs. So it can lack only the windows that were older
+ * than its `keep` at that time.
+ */
 function baseOf(db: DbState, base: Rollup, createdMs: number): RollupBase {
   const { sourceFrom } = base.definition;
   const times = timeArithmetic(db.options.precision);

@@ -43,7 +43,7 @@ export function applyToUsers(state: SdbState, record: UserRecord): void {
 
 /**
  * Removes all grants on a dropped database, so that they do not apply to a new one with the same
- * name. Those on its tables stay, since they fit only those tables.
+ * name. The grants on its tables stay, since their creation times match no new table.
  */
 export function removeGrants(state: SdbState, name: string): void {
   for (const user of state.users.values()) {

@@ -280,7 +280,8 @@ function skipIds(state: SdbState, { ids }: RecordOf<'skipIds'>): void {
   state.nextDnodeId = Math.max(state.nextDnodeId, ids.dnodeIds.to);
   state.nextUid = Math.max(state.nextUid, ids.nextUid);
   // After a takeover, vnodes may have changes of the lost leader under the numbers that come next,
-  // so every change queue must be renumbered. They may also have tags that only it knew of.
+  // so every change queue must be renumbered. They may also have tag values that only the lost
+  // leader knew of, so the tag sets are discarded.
   for (const { vgroups } of state.dbs.values()) {
     for (const { changes, tagValues } of vgroups) {
       changes.isNumbered = false;
@@ -312,7 +313,8 @@ function applyToQueue(db: DbState, record: RecordOf<'owe' | 'setChanges' | 'trim
       payloads: copies(record.payloads),
     };
     vgroup.owed = [];
-    // A queue is replaced when the vnode has changes that this state lacks.
+    // A queue is replaced when the vnode has changes that this state lacks, so the tag set may lack
+    // values too.
     vgroup.tagValues.stored = undefined;
   } else {
     vgroup.changes.payloads.splice(0, record.trimmed - vgroup.changes.trimmed);

@@ -50,7 +50,10 @@ export class CheckpointFolder {
     if (file.mayBeInstalled) this.#doubtful.push(...file.stored.files);
   }
 
-  /** Removes the files that only earlier checkpoints need. The one in `use` must be durable. */
+  /**
+   * Removes the files that only earlier checkpoints need. The checkpoint that was last passed to
+   * `use` must be durable.
+   */
   removeOutdated(): void {
     this.#doubtful = [];
     this.#removeUnused();

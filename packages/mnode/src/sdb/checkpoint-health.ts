@@ -37,7 +37,10 @@ export class CheckpointHealth {
   #files: readonly PageFile[] = [];
   #isCorrupt = false;
   #dueAt: number;
-  /** The running round over all files. It outlasts a checkpoint, since the next keeps most of them. */
+  /**
+   * The check of all files that is in progress. It continues when a new checkpoint is written,
+   * because that keeps most of the files.
+   */
   #round: Steps<void> | undefined;
 
   constructor(services: HealthServices) {
@@ -49,7 +52,10 @@ export class CheckpointHealth {
     return this.#isCorrupt;
   }
 
-  /** Called when a new checkpoint is in place. Clears `isCorrupt`, unless it still has a corrupt file. */
+  /**
+   * Called when a new checkpoint is in place. Clears `isCorrupt`, unless the new checkpoint shares
+   * a file of pages with the corrupt one.
+   */
   replaced(files: readonly PageFile[]): void {
     this.#isCorrupt &&= files.some((file) => this.#files.includes(file));
     this.#files = files;

@@ -1,6 +1,7 @@
 /**
- * A database's directory is what it has for each of its tables, in pages. A dropped database and a
- * checkpoint take the directory as it is. Backups, and dnodes of earlier releases, get it as records.
+ * A database's *directory* holds the entries of its tables and dropped objects, in pages. A dropped
+ * database and a checkpoint use those pages as they are. For backups, and for dnodes of earlier
+ * releases, the directory is converted to records.
  */
 import { ByteWriter, assert, isStateTableName } from '@tdnode/common';
 import type { Dropped, RecordOf, SdbRecord } from '@tdnode/contracts';
@@ -90,7 +91,10 @@ export function noteDroppedRollup(db: DbState, { id: uid, name, records: batch }
   if (definition !== undefined) db.droppedRollups.set(uid, { uid, name, keep, definition });
 }
 
-/** Adds a dropped object as `droppedRecords` has it. A supertable's children move into the index. */
+/**
+ * Adds a dropped object in the form that `droppedRecords` yields. The children of a supertable are
+ * moved from its records into the table index.
+ */
 export function addDroppedRecord({ tables, dropped }: Directory, entry: Dropped): void {
   if (entry.what !== 'stable') return dropped.add({ ...entry, records: entry.records.slice() });
   const rest: SdbRecord[] = [];

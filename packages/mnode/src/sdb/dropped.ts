@@ -392,7 +392,8 @@ export function purge(state: SdbState, db: DbState | undefined, ids: readonly nu
     const vgroup = db.vgroupById.get(vgId);
     if (vgroup !== undefined) append([vgroup], [{ kind: 'dropTables', uids }]);
   }
-  // Usually no other dropped object depends on these, so the pass over all of them can be spared.
+  // Other dropped objects can depend only on supertables and on tables in closed vgroups. Most
+  // purges have neither, and skip the pass over all dropped objects.
   const isInClosedVgroup = entries.some(({ vgIds }) => closedVgroups(db, vgIds).length > 0);
   if (supertables.size > 0 || isInClosedVgroup) purgeDependents(db, supertables);
 }

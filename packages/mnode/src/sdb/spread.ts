@@ -1,4 +1,7 @@
-/** Whether a database is evened out by its load instead of by TDengine's scores. That never ends. */
+/**
+ * A *spread* database is balanced by its load instead of by TDengine's scores. Once a database is
+ * spread, it stays so.
+ */
 import { Level, type SdbRecord } from '@tdnode/contracts';
 import type { DbState } from './db-state.ts';
 import { levelInForce, type SdbState } from './state.ts';

@@ -1,10 +1,11 @@
 /**
- * Tables that are in an index, but not in the catalog yet. Indexing a million names takes most of an
- * election timeout, so every mnode does that record by record. The record that publishes the tables
- * then only changes their owner.
+ * *Staged* tables are in a `TableIndex`, but not yet visible in the catalog. Indexing a million
+ * names in one step would take most of an election timeout, so every mnode indexes them record by
+ * record. The record that publishes the tables then only changes their `Owner`.
  *
- * No checkpoint has staged tables: the marker of a checkpoint discards them on every mnode. That
- * removes what a failed statement has left, and the leader delays checkpoints while one is staging.
+ * No checkpoint has staged tables: the WAL's marker of a checkpoint makes every mnode discard them.
+ * That cleans up after a failed statement. The leader delays checkpoints while a statement is still
+ * staging tables.
  */
 import { assert } from '@tdnode/common';
 import type { RecordOf } from '@tdnode/contracts';

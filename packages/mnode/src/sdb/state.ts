@@ -53,7 +53,10 @@ export interface SdbState {
   readonly dbs: Map<string, DbState>;
   /** Dropped databases that can be undropped, by id, oldest first. */
   readonly dropped: Map<number, Dropped>;
-  /** The contents of those, by the same ids. Their `records` have everything else. */
+  /**
+   * The `Contents` of the dropped databases, by the same ids. Everything else about such a database
+   * is in the `records` of its entry in `dropped`.
+   */
   readonly droppedContents: Map<number, Contents>;
   /** Dropped sources whose brokers still have their sessions, by uid, oldest first. */
   readonly droppedSources: Map<number, TransferState>;

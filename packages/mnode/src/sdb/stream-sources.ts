@@ -64,12 +64,16 @@ export function streamHolds(state: SdbState, dbName: string): StreamHold[] {
   });
 }
 
-/** The schemas whose rows a query holds: its source or, for a recursive rollup, the states of its base. */
+/**
+ * The schemas whose rows a continuous query keeps from expiring: its source or, for a recursive
+ * rollup, the states of its base.
+ */
 export function heldSchemas(state: SdbState, { db, stream, schema }: SourceReader): SchemaState[] {
   const base = rollupOf(db, stream.rollup?.baseUid);
   if (base === undefined || levelInForce(state) < Level.rollupCoverage) return [schema];
   const { definition, keepDays } = rollupOf(db, stream.uid)!;
-  // Under an earlier release, a base with a shorter `keep` has let go of states that are still needed.
+  // If an earlier release created this rollup, a base with a shorter `keep` may lack states that
+  // the rollup still needs. The source's raw rows are then held too.
   const needsRows = definition.hasWholeBase !== true && base.keepDays < keepDays;
   return needsRows ? [base.table, schema] : [base.table];
 }

@@ -57,7 +57,8 @@ export function changeTableGrants(
     const after = before.map(change);
     const kept = new Set(after.filter((grant, at) => grant === before[at]));
     if (kept.size === after.length) continue;
-    // A copy that was restored with grants may take the name of its dropped original.
+    // A changed grant can equal an unchanged one, when a copy that was restored with grants takes
+    // the name of its dropped original.
     const keptKeys = new Set(Array.from(kept, keyOfGrant));
     const tableGrants = after.filter((one) => kept.has(one) || !keptKeys.has(keyOfGrant(one)));
     users.set(user.name, { ...user, tableGrants });
@@ -65,8 +66,8 @@ export function changeTableGrants(
 }
 
 /**
- * To be called after objects of a database have got new names. A grant that has lost its object
- * moves to the place that `renamed` gives, if it finds the object there.
+ * Makes grants follow objects of `db` that have just been renamed. If a grant's object is no longer
+ * under its old name, but is under the name that `renamed` returns, the grant gets that name.
  */
 export function followRenamed(
   state: SdbState,

@@ -26,7 +26,8 @@ export class NewTables {
   constructor(state: SdbState, db: DbState) {
     this.#db = db;
     this.#budget = new TableBudget(state);
-    // Few tables can have this number in their names.
+    // The suffix for a name that is taken. It starts at the next uid, which few existing names can
+    // have as their suffix.
     this.#suffix = state.nextUid;
   }
 

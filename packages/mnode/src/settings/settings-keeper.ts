@@ -12,7 +12,10 @@ import { levelInForce } from '../sdb/state.ts';
 
 type KeeperContext = Pick<ClusterContext, 'sdb' | 'clock' | 'logger' | 'dnode' | 'settingsHost'>;
 
-/** Settings whose default would change what the programs of an older cluster may rely on. */
+/**
+ * The values with which an upgraded cluster first stores these settings, because their defaults
+ * would change behaviour that its existing clients may rely on.
+ */
 const VALUES_AFTER_UPGRADE: ReadonlyMap<string, string> = new Map([
   ['postgresResults', '0.3'],
   ['autoSplit', '0'],
@@ -20,8 +23,8 @@ const VALUES_AFTER_UPGRADE: ReadonlyMap<string, string> = new Map([
 
 /**
  * Keeps the cluster's settings on the mnode leader. A setting begins with the value of the leader's
- * taos.cfg. It changes by a statement, or when the files that decide it agree on a new value.
- * An overridable setting is stored only from a statement until its reset.
+ * taos.cfg. It changes by a statement, or when the files that decide it agree on a new value. An
+ * overridable setting is stored only once a statement has set it, and until it is reset.
  */
 export class SettingsKeeper {
   readonly #context: KeeperContext;

@@ -155,7 +155,11 @@ const userColumns = [
   text('account', 24),
 ];
 
-/** Users who share a database by table or tag are different customers, who must not learn of each other. */
+/**
+ * Whether `show users` lists all users to this one. It does not if the user has grants on tables,
+ * or cannot read any database's tags: users who share a database by table or tag are different
+ * customers, who must not learn of each other.
+ */
 function seesAllUsers(user: UserState): boolean {
   return (
     user.tableGrants === undefined && databaseGrantsOf(user).some((grant) => allows(grant, 'tags'))

@@ -60,7 +60,9 @@ export async function showCreateTable(
   );
 }
 
-/** The right `insert` reads nothing, not even tags. */
+/**
+ * Throws unless the user may read the table's tag values, which the right `insert` does not allow.
+ */
 async function requireTagValues(
   context: Context,
   db: DbState,

@@ -68,7 +68,10 @@ export function showDropped(context: Context, session: Session): AdminResult {
   return rowsResult(COLUMNS, rows);
 }
 
-/** Leaves out the tables for which the row of their `drop tables` stands. */
+/**
+ * The dropped objects that get a row of their own. The tables of a `drop tables` that can still be
+ * undone are left out, because that statement's row stands for them.
+ */
 function ownDrops({ dropped, undoables }: DbState): Dropped[] {
   return [
     ...dropped.values({ accepts: ({ undoId }) => undoId === undefined || !undoables.has(undoId) }),

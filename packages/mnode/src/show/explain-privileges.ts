@@ -50,7 +50,7 @@ export function explainPrivileges(
   const name = argument?.text ?? own;
   if (name !== own) requireSuperRight(context, session);
   const user = requireUser(context, name);
-  // A limited token learns of no other.
+  // A limited token must not learn of its user's other tokens.
   const tokens = limitedTokensOf(state, name).filter(
     (token) => session.user === own || token.name === session.user,
   );

@@ -70,7 +70,11 @@ function stopVerdict(risks: readonly GroupRisk[]): [verdict: string, reason: str
   return [first.isTemporary ? 'wait' : 'no', riskText(first) + more];
 }
 
-/** Promises a rebuild only of the replicas that have a leader to copy from, and a dnode to go to. */
+/**
+ * Describes the automatic rebuild of a dnode's replicas. It announces one only for the replicas
+ * that have a leader to copy from and a dnode to go to, and counts the others as `no source` or
+ * `no target`.
+ */
 function repairText(
   { cluster }: Context,
   dnodeId: number,

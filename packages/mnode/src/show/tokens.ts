@@ -61,11 +61,11 @@ function limitOf(entry: UserState | undefined): string {
     const condition = grant.condition && ` with ${withWrittenEscapes(grant.condition)}`;
     return `${rightsOf(grant).join(', ')} on ${table}${condition}`;
   });
-  // The drop of a database takes the grants on it.
+  // A limited token has no grants left if their database was dropped.
   return cutText([...onDatabases, ...onTables].join('; ') || 'nothing', LIMIT_CHARACTERS, 0);
 }
 
-/** A limited token learns of no other. */
+/** Returns the user whose tokens a login may list. A limited token sees only itself among them. */
 function ownerOf(login: UserState): UserState {
   const name = userOfLogin(login.name);
   if (name === login.name) return login;

@@ -129,7 +129,10 @@ export class Needs {
     return isKept || isGenerated ? 'name' : 'position';
   }
 
-  /** The columns that hold its results, and the tags that it names. Others were added by a user. */
+  /**
+   * What a continuous query needs of its result table: the columns that hold its results, and the
+   * tags that it names. The table's other columns and tags were added by a user.
+   */
   writes(): Need[] {
     const { target } = this;
     if (target === undefined) return [];

@@ -66,7 +66,10 @@ function isHistogramQuantile(part: Expression): boolean {
   return part.kind === 'call' && part.name === 'histogram_quantile';
 }
 
-/** Other named arguments are stored by position, which older dnodes read. */
+/**
+ * Whether a call has options that need `Level.namedArguments`. Any other named arguments are stored
+ * by position, which older dnodes can read.
+ */
 function hasBucketOptions(part: Expression): boolean {
   if (part.kind !== 'call') return false;
   const isCarried = part.name === 'locf' || part.name === 'interpolate';

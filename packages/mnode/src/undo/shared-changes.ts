@@ -7,7 +7,10 @@ export function mayConcern(change: Undoable, schemaUid: number): boolean {
   return change.isShared === true || change.schemaUid === schemaUid;
 }
 
-/** Adds the counts and vgroups of a further supertable to a change, whose size stays the same. */
+/**
+ * Adds the counts and vgroups of a further supertable to a change. The supertable itself is not
+ * listed, so the change does not grow with the number of supertables.
+ */
 export function withPart(change: Undoable, part: Pick<Undoable, 'vgIds' | 'effect'>): Undoable {
   const vgIds = [...new Set([...change.vgIds, ...part.vgIds])];
   return { ...change, vgIds, effect: sumOf(change.effect, part.effect), isShared: true };
