@@ -1,4 +1,7 @@
-/** How a tag is set: the mnode learns the value first (docs/internals/protocols/catalog.md). */
+/**
+ * Sets tags so that the mnode learns each new value before the vnode stores it
+ * (docs/internals/protocols/catalog.md).
+ */
 import { ErrorCode, TaosError, type Clock, type TagValue, type VgId } from '@tdnode/common';
 import type { Change } from './changes.ts';
 import { Level } from './levels.ts';
@@ -35,7 +38,10 @@ export function unannouncedTags(): TaosError {
   });
 }
 
-/** Every write of `setTag` changes runs in this, or selects would not look for their values there. */
+/**
+ * Adds the new values to the tag set of the vgroup `target`, and then calls `write`. Every write of
+ * `setTag` changes must use this function, or a select by a new value could skip that vgroup.
+ */
 export async function withAnnouncedTags(
   announcer: TagAnnouncer,
   target: VgId,
@@ -65,7 +71,8 @@ export async function withAnnouncedTags(
   } catch (error) {
     const isRefused = error instanceof TaosError && error.code === ErrorCode.TDB_INVALID_ACTION;
     if (!isRefused || level >= Level.tagHistories) throw error;
-    // The level has risen before this dnode knew. The vnode has stored nothing, so a retry is safe.
+    // The cluster's feature level has risen, and this dnode has not learned that yet. The vnode has
+    // stored nothing, so a retry is safe.
     if (!(await hasLearnedLevel(announcer))) throw error;
     await attempt(announcer.featureLevel());
   }

@@ -121,15 +121,16 @@ export const change = withOwnLevel(
     /** Only in the meta log: a submit has replaced or erased rows, which that log does not list. */
     corrected: variant(16, {}, { since: Level.corrections }),
     /**
-     * The rows that this payload deletes go to the undo log. Its deletes have one range and one
-     * schema. So do the windows of these rollups that begin before `before`.
+     * Saves the rows that this payload deletes in the undo log, and with them the windows of
+     * `rollups` that begin before `before`. All deletes of the payload have the same range and
+     * schema.
      */
     keepDeleted: variant(
       26,
       { undoId: f64, rollups: list(struct({ uid: f64, before: f64 })) },
       { since: Level.undo },
     ),
-    /** The undo log discards the statements below `nextId`, other than these. */
+    /** The undo log discards the statements with ids below `nextId`, except for `keptIds`. */
     trimUndoLog: variant(27, { nextId: f64, keptIds: uids }, { since: Level.undo }),
     /** Replaces the list of a schema's dropped columns whose values stay in its rows. */
     keepColumns: variant(
@@ -143,8 +144,9 @@ export const change = withOwnLevel(
       { since: Level.undo },
     ),
     /**
-     * From here on, the vnode refuses a `setTag` that the mnode has not been told of. `number` is that
-     * of this change in the mnode's stream, or 0 if no reading of the tag values follows.
+     * From here on, the vnode refuses a `setTag` that the mnode has not been told of (see
+     * `announced`). `number` is this change's own number in the mnode's stream, or 0 if the mnode
+     * will not read the vnode's tag values afterwards.
      */
     guardTags: variant(29, { number: f64 }, { since: Level.tagHistories }),
     /** The mnode knows the values that this payload's `setTag` changes assign. */

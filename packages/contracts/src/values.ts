@@ -109,8 +109,8 @@ export const sqlDialect: Shape<SqlDialect> = {
 };
 
 /**
- * The dialect of a statement for the mnode. An older one gets 3 for those that it lacks, and the
- * coordinator then rewrites or refuses stored statements.
+ * The dialect of a statement for the mnode. A dialect that an older mnode does not know is sent as
+ * 3, and the coordinator then rewrites or refuses stored statements.
  */
 export const sessionDialect: Shape<SqlDialect> = {
   ...sqlDialect,

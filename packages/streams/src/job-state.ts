@@ -23,7 +23,10 @@ export interface JobInputs {
   readonly coverage: SourceCoverage;
 }
 
-/** Only the job replaces its fields. A kind reads them, and reports through the methods. */
+/**
+ * Only the `StreamJob` assigns these fields. Its `JobKind` reads them, and reports through the
+ * methods.
+ */
 export class JobState {
   readonly host: JobHost;
   readonly coverage: SourceCoverage;

@@ -13,7 +13,9 @@ export class OwnerList {
     return this.#childByUid.get(uid);
   }
 
-  /** The tables that have continued one another's results, oldest first. */
+  /**
+   * The source tables that have written their results to this child table in turn, oldest first.
+   */
   uidsOf(child: string): readonly number[] {
     return this.#uidsByChild.get(child) ?? [];
   }

@@ -64,7 +64,7 @@ export class ResultChildTables {
     return this.names.childOf(partition, label);
   }
 
-  /** The existing child tables that the query may have named after keys. */
+  /** The existing child tables whose names the query could have derived from partition keys. */
   keyed(): string[] {
     return [...this.#tags.keys()].filter((name) => this.names?.mayHaveNamed(name));
   }

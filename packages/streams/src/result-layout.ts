@@ -81,7 +81,9 @@ export async function fitResultTable(
     ...tagActions(tags, before.schema.tags, known),
     ...columnActions(results, before.schema.columns, hasStar),
   ];
-  // Results that no longer fit would be lost. It is the source's lock that keeps senders out.
+  // `isForResults` exempts these changes from the result table's `schema_lock`, because results
+  // that no longer fit the table would be lost. The lock on the source is what keeps writers from
+  // changing the schema.
   const problem = await tables.alter(before.name, actions, { isForResults: true });
   const meta = actions.length === 0 ? before : await resultMeta(definition, mnode);
   const columns = matchColumns(results, meta.schema.columns, hasStar).map((column, at) => {

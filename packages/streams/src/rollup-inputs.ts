@@ -17,7 +17,7 @@ export function rollupSelect(
   { schema }: TableMeta,
   level: number,
 ): SelectStatement {
-  // An older vnode would take such a NULL for a window without values.
+  // An older vnode would mistake such a NULL for a window without values.
   if (level < Level.rollupCoverage) return select;
   const lenient = (item: SelectItem): SelectItem => {
     const { expression } = item;

@@ -1,13 +1,14 @@
 /**
- * Session, state and event windows, whose bounds move when rows change. The stored results bound
- * what must be cut again in each partition:
+ * Session, state and event windows, whose bounds move when rows change. In each partition, the
+ * starts of the stored results bound the rows that must be cut into windows again:
  *
  *     stored starts   |------|---------|------|------|
  *     changed times              [===]
  *     cut again              [----------------)
  *
- * Whether a window starts at a row depends on no later row, so the last start before a change holds.
- * The first start after it may go, but the second holds too. Changes must be handled oldest first.
+ * Whether a window starts at a row depends on no later row, so the last start before a change stays
+ * valid. The first start after the change may disappear, but the second stays valid too. Changes
+ * must be handled oldest first.
  */
 import { timeArithmetic, type TaosError } from '@tdnode/common';
 import { WHOLE_SOURCE, type TimeSpan } from '@tdnode/contracts';
@@ -28,7 +29,7 @@ interface Pass {
   readonly scope: RecutScope;
   readonly failures: TableFailures;
   readonly skipped: Skipped[];
-  /** Listed once a select has failed. */
+  /** The source tables of each partition. They are looked up only after a select has failed. */
   members?: Members;
 }
 
@@ -37,7 +38,10 @@ export class RowWindows {
   /** By partition. */
   readonly #open = new Map<string, OpenWindow>();
 
-  /** The earliest end of a window that waits for the clock. After a restart, cutting resumes there. */
+  /**
+   * The earliest end among the open windows that the clock will close. After a restart, cutting
+   * resumes at that time.
+   */
   get oldestWaiting(): number | undefined {
     return this.closedBy(Infinity)[0]?.from;
   }
@@ -98,7 +102,10 @@ export class RowWindows {
     }
   }
 
-  /** Doubles the changed times each time, so that a long window needs few attempts. */
+  /**
+   * Repeats a cut whose end a new window has reached, with a later end. The changed range doubles
+   * with each attempt, so that a long window needs few attempts.
+   */
   async #recutFurther(cut: Cut, pass: Pass): Promise<void> {
     const { query, changed } = pass.scope;
     const times = timeArithmetic(query.parts.planEnvironment.precision);
@@ -113,7 +120,8 @@ export class RowWindows {
     const { query, slice } = pass.scope;
     if (pass.members === undefined) {
       pass.members = await query.partitions.members(slice);
-      // No condition tells these partitions apart.
+      // The partitions do not consist of whole tables, so no condition can restrict the select to
+      // some of them.
       if (pass.members.size === 0 && query.parts.plan.partitions !== undefined) throw error;
       await this.#recut(cuts, pass);
     } else if (cuts.length > 1) {
@@ -129,14 +137,18 @@ export class RowWindows {
     try {
       await this.#note(await recut([cut], pass.scope, { members, sound }), pass);
     } catch (error) {
-      // A condition fails, so not even the bounds of the later windows are known.
+      // A value makes one of the query's conditions fail, not just a result, so not even the bounds
+      // of the later windows are known.
       const cause = await asValueError(error, query.partitions, slice);
       const windows = `the windows from about ${query.partitions.printTime(changed.from)}`;
       pass.failures.set(cut.partition, describeValueError(cause, cut.partition, windows));
     }
   }
 
-  /** A known open window stays if the cut ended before it. */
+  /**
+   * Records the open window that a cut has found. If it found none, forgets the partition's known
+   * open window, unless the cut ended before that window.
+   */
   #noteOpen({ partition, end }: Cut, found: OpenWindow | undefined): void {
     const known = this.#open.get(partition);
     if (found !== undefined) this.#open.set(partition, found);
@@ -183,12 +195,14 @@ export class RowWindows {
       const open = this.#open.get(partition);
       const stored = around.get(partition)?.before;
       if (open === undefined || open.start >= changed.from) return stored;
-      // The window before it may have been kept for a loss that will belong to this one.
+      // The preceding stored window may have kept its result because of a loss that will belong to
+      // the open window once that is stored. So the cut includes the preceding window too.
       if (open.followsLoss === true) return Math.min(open.start, stored ?? Infinity);
       return open.start;
     };
     const skipsHistory = definition.options?.fillsHistory === false;
-    // A row of another state closes a window that it is no part of.
+    // A state window is closed by the first row of the next state, so a changed row can close a
+    // window that lies before the change.
     const closesEarlier = kind === 'state' && definition.options?.maxDelayMs === undefined;
     const unknown = partitions.filter((partition) => knownStart(partition) === undefined);
     const bounded = kind === 'event' ? partitions : skipsHistory && closesEarlier ? unknown : [];
@@ -200,7 +214,8 @@ export class RowWindows {
     return partitions.map((partition) => {
       const start = knownStart(partition);
       const lastBound = lastBounds.get(partition);
-      // No event is under way after a row that meets the end condition, however rare events are.
+      // No event window is open after a row that meets the end condition. So the cut can begin
+      // after the last such row, even if events are rare and the last stored start is far back.
       const isAtRest = kind === 'event' && lastBound !== undefined && !this.#open.has(partition);
       const from = Math.max(start ?? oldest, isAtRest ? plan.windows.next(lastBound) : -Infinity);
       const firstEnd = closesEarlier ? (lastBound ?? changed.from) : changed.from;

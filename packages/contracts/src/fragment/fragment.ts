@@ -182,7 +182,7 @@ const pieces = struct({
 const stateColumn = struct({
   colId: f64,
   type: sqlType,
-  /** Windows that begin before this time lack it. */
+  /** Windows that begin before this time have no state in this column. */
   from: advisory(Level.rollupCoverage, f64),
   /**
    * For a sum, the column that counts its values. A NULL beside a count above 0 is an overflow of
@@ -219,7 +219,7 @@ const rescaling = struct({
   /** The ids of the tags of type TIMESTAMP. */
   timeTags: list(f64),
 });
-/** All times in a fragment that has one are in the precision `wanted`. */
+/** In a fragment with a `Rescaling`, all times are in the precision `wanted`. */
 export type Rescaling = TypeOf<typeof rescaling>;
 
 const rescaled = { rescaling: since(Level.mixedPrecisions, rescaling) };

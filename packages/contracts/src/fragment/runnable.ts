@@ -103,5 +103,5 @@ export type RunnableFragment = TypeOf<typeof runnableFragment>;
 export type SupertablesFragment = Member<RunnableFragment, 'supertables'>;
 export type CountedFragment = Member<RunnableFragment, 'counted'>;
 export type PlanPart = Member<RunnableFragment, 'part'>;
-/** What reads a vnode's tables itself. */
+/** A fragment that reads a vnode's tables directly, unlike a part, which has a `source`. */
 export type ScanningFragment = Exclude<RunnableFragment, PlanPart>;

@@ -21,7 +21,7 @@ const intervals = {
     offset: f64,
     zone: string,
     precision,
-    /** If set, they begin like those of `days`, every `step`, and `offsetMonths` is 0. */
+    /** If set, a window begins every `step`, as for the variant `days`, and `offsetMonths` is 0. */
     step: since(Level.recordedDialect, f64),
   }),
 };

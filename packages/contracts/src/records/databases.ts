@@ -75,9 +75,14 @@ export type FillMark = TypeOf<typeof fill>;
 
 /** What `max_size` has decided for a database. Times are in ms since 1970. */
 const sizeCut = struct({
-  /** It has removed no row from this time on; -Infinity if it has removed none. */
+  /**
+   * The limit has removed no row with this or a later timestamp; -Infinity if it has removed none.
+   */
   keptFromMs: f64,
-  /** It removes nothing before this time, so that a mistaken limit can be taken back. */
+  /**
+   * The limit removes nothing until the clock reaches this time, so that a mistaken limit can be
+   * taken back.
+   */
   graceUntilMs: f64,
 });
 export type SizeCut = TypeOf<typeof sizeCut>;

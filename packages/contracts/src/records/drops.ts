@@ -48,7 +48,10 @@ export const dropRecords = {
     { db: string, names: list(string), droppedAt: f64, undoId: optional(f64) },
     { since: Level.batchedDrops },
   ),
-  /** Does a part of the work of undropping a supertable under another name. It changes nothing that is seen. */
+  /**
+   * Stages some children of a dropped supertable under their new names, ahead of its undrop under
+   * another name. Clients see no change.
+   */
   stageUndrop: variant(165, { db: string, id: f64, name: string }, { since: Level.stagedUndrops }),
   /** Restores a dropped object under `name`. */
   undrop: variant(37, { db: string, id: f64, name: string }),

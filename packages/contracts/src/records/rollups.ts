@@ -16,7 +16,10 @@ import { Level } from '../levels.ts';
 const call = struct({
   name: string,
   sourceColId: f64,
-  /** Windows that begin before this stored time lack it: their rows were gone when it was added. */
+  /**
+   * Windows that begin before this stored time have no state for this function, because their rows
+   * were gone when the function was added.
+   */
   from: since(Level.rollupCoverage, f64),
 });
 export type RollupCall = TypeOf<typeof call>;
@@ -37,7 +40,10 @@ const rollup = struct({
   sourceFrom: optional(f64),
   /** It has no states of the rows before this stored time, which were gone when it was created. */
   statesFrom: since(Level.rollupCoverage, f64),
-  /** Set for a recursive rollup whose base has been made to compute all that it needs. */
+  /**
+   * Set for a recursive rollup whose bases were ordered, at its creation, to compute all windows
+   * that it needs, including those older than their own `keep`.
+   */
   hasWholeBase: since(Level.rollupCoverage, bool),
 });
 export type StoredRollup = TypeOf<typeof rollup>;

@@ -74,7 +74,10 @@ export interface TableGrant extends Grant {
   readonly created: number;
   /** The SQL of a condition on tags, or empty. */
   readonly condition: string;
-  /** The ids of the condition's tags. A restore can bring back another tag under one of their names. */
+  /**
+   * The ids of the tags that the condition names. The names alone are not enough, because a restore
+   * can bring back a different tag with the same name.
+   */
   readonly tagIds: readonly number[];
 }
 

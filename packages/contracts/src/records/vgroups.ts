@@ -101,8 +101,9 @@ export const vgroupRecords = {
   moveTables: variant(41, { db: string, from: u32, to: u32, uids }),
   setMarks: variant(42, { ...vgroup, marks }),
   /**
-   * Replaces the hashes of the tag values that its tables were found or created with. They hold for a
-   * vnode that has the changes of its queue up to `coversFrom`. Without that, they are not used.
+   * Replaces the vgroup's tag set: the hashes of the tag values that were read from its vnode, or
+   * that its tables were created with. The set is valid for a vnode that has applied the queued
+   * changes up to `coversFrom`. A set without `coversFrom` is not used.
    */
   setTagValues: variant(
     150,

@@ -149,7 +149,10 @@ export const tableMetaShape = struct({
 });
 export type TableMeta = TypeOf<typeof tableMetaShape>;
 
-/** Those for whom names are looked up. A table is found only if each login has each right on it. */
+/**
+ * The logins for which names are looked up, and the rights that they need. A table is found only if
+ * each login has each right on it.
+ */
 const tableUser = struct({
   logins: list(name, MAX_VIEWS),
   rights: list(oneOf('read', 'write', 'insert', 'any', 'tags'), 8),
@@ -228,7 +231,10 @@ export type News<Change> = Omit<CatalogUpdate, 'changes'> & { readonly changes: 
 /** A position in no list. */
 export const NO_POSITION: ChangePosition = { epoch: '', sequence: 0 };
 
-/** The changes that follow a position, since responses may overlap. Undefined if some were missed. */
+/**
+ * Returns the changes in `news` that come after the position. Responses may overlap, so the others
+ * are already known. Undefined if changes between the position and `news` are missing.
+ */
 export function changesAfter<Change>(
   { epoch, sequence }: ChangePosition,
   news: News<Change>,
@@ -239,7 +245,7 @@ export function changesAfter<Change>(
   return isGap ? undefined : news.changes.slice(sequence - news.sequence);
 }
 
-/** A change of what only selects cache. */
+/** A change to metadata that is cached only for selects, not for writes. */
 const readChange = union({
   /** The `DbMeta`. */
   description: variant(0, { db: name }),

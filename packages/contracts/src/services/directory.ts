@@ -65,7 +65,7 @@ export const directoryCalls = service('directory', {
     request: tableQuery,
     response: struct({ tables: list(listedTable), next: maybe(f64) }),
   }),
-  /** The page that has this hash. */
+  /** The page of the database's tag sets whose range includes `hash`. */
   tagPage: call({ ...directoryCall, request: struct({ db: name, hash: u32 }), response: tagPage }),
   /** Must return before the change `setTag` is sent to that vgroup. */
   assignTags: call({
@@ -74,8 +74,8 @@ export const directoryCalls = service('directory', {
     response: nothing,
   }),
   /**
-   * Compares a vgroup's tag set with its tables. Returns a table and tag that a select would have
-   * missed, after it has discarded the set.
+   * Compares a vgroup's tag set with the tag values of its tables. If the set lacks a value, so
+   * that a select would miss a table, discards the set and returns that table and tag.
    */
   checkTags: call({
     ...directoryCall,
@@ -83,7 +83,10 @@ export const directoryCalls = service('directory', {
     request: struct({ vgId }),
     response: maybe(struct({ table: string, tag: string })),
   }),
-  /** Follows that change, which may have taken a table out of a grant. */
+  /**
+   * Called after a `setTag` change was written. The new value may have taken a table out of a
+   * grant's condition, so the mnode invalidates the cached lookups.
+   */
   tagsChanged: call({ ...directoryCall, request: struct({ vgId }), response: nothing }),
 });
 export type DirectoryService = Service<typeof directoryCalls>;

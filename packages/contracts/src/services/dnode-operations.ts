@@ -72,7 +72,7 @@ const userWrites = struct({
   writes: f64,
   failedWrites: f64,
   rows: f64,
-  /** Those that the other requests have left out. */
+  /** The rows that were refused in requests that did not fail as a whole. */
   refusedRows: f64,
 });
 export type UserWrites = TypeOf<typeof userWrites>;

@@ -159,7 +159,10 @@ export const sourceCalls = service('feed', {
     response: f64,
     isIdempotent: true,
   }),
-  /** A page of a query's owners, oldest first. The last page is not full. */
+  /**
+   * A page of the list that says which result table each source table of a query has, oldest first.
+   * The last page is not full.
+   */
   resultOwners: call({
     since: Level.resultOwners,
     request: struct({ ...streamKey, offset: count }),
@@ -187,9 +190,12 @@ export const sourceCalls = service('feed', {
       losses: list(sourceLoss),
       /** Losses whose rows were loaded again. Each becomes a recalculation. */
       refilled: list(sourceLoss),
-      /** The states that a rollup's query computes. If the rollup has gained more, nothing changes. */
+      /**
+       * The number of states that a rollup's query computes. If the rollup has gained more
+       * meanwhile, the call changes nothing.
+       */
       stateCount: advisory(Level.rollupCoverage, count),
-      /** Replaces that of the source. */
+      /** Replaces `StreamSource.skipped`. */
       skipped: since(Level.undoneLosses, struct({ from: f64, to: f64 })),
     }),
   }),

@@ -3,9 +3,10 @@
 declare const checked: unique symbol;
 
 /**
- * A table that its user may use. A table without a `permitted` condition stands for all its child
- * tables, so one from a plain lookup would open them all. Whatever reads, writes or lists tables for
- * a user takes this type, which a plain lookup does not give.
+ * Marks a table to which a user's grants have been applied. A supertable without a `permitted`
+ * condition stands for all its child tables, so the result of a lookup without a user would give
+ * access to them all. Code that reads, writes or lists tables for a user therefore requires this
+ * type, which such a lookup does not return.
  */
 export type RightsChecked<Table> = Table & { readonly [checked]: true };
 
@@ -18,7 +19,10 @@ type RightsBasis =
   /** Nothing of it goes to a user. */
   | 'no user';
 
-/** Gives that type to a table, or to a read of tables. The basis is for the reader of the call, and has no effect. */
+/**
+ * Casts a table, or a read of tables, to `RightsChecked`. `_basis` documents at the call site why
+ * that is safe, and has no effect.
+ */
 export function rightsChecked<Table extends object>(
   table: Table,
   _basis: RightsBasis,

@@ -17,7 +17,7 @@ const state = struct({
   sourceColId: f64,
   colId: count,
   type: sqlType,
-  /** Windows that begin before this stored time lack it. */
+  /** Windows that begin before this stored time lack this state. */
   from: advisory(Level.rollupCoverage, f64),
 });
 

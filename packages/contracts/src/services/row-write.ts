@@ -174,7 +174,10 @@ export const rowsWritten = struct({
   refusals: list(refusal, MAX_ROW_REFUSALS),
   /** Those of `rows` that the rule `ignore` has discarded, if any. Sent as `DISCARDED_HEADER`. */
   discarded: transient<number>(),
-  /** Of rows that are stored, but that queries will not count. Sent as `WARNING_HEADER`. */
+  /**
+   * A warning about rows that are stored, but that queries will not count. Sent as
+   * `WARNING_HEADER`.
+   */
   warning: transient<string>(),
   /** If asked for, the positions of all expired and rejected rows, ascending and from 1. */
   refusedRows: transient<readonly number[]>(),

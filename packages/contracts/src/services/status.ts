@@ -83,7 +83,7 @@ const disk = struct({
   freeBytes: f64,
   errors: count,
   probeMs: f64,
-  /** Of folders on one file system, only the first has it. */
+  /** If several folders are on one file system, only the first has the account. */
   account: advisory(Level.diskAccounts, accountReport),
 });
 export type DiskReport = TypeOf<typeof disk>;

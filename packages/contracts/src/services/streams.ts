@@ -26,7 +26,9 @@ export const NO_STREAM_OWNER = '';
 
 /** The `trigger` of `create stream`, and how its results map to its table. */
 export const streamForm = {
-  /** How long the result of an open window may be outdated. If omitted, it has none. */
+  /**
+   * How long the result of an open window may be outdated. If omitted, open windows have no result.
+   */
   maxDelayMs: since(Level.streamForms, f64),
   /** The columns that take the results, in their order. */
   columns: since(Level.streamForms, list(name, COLUMNS_MAX)),

@@ -31,12 +31,15 @@ import { batchOf, sqlType } from '../values.ts';
 
 const options = { since: Level.undo, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
 
-/** A table, with the name that it probably has. */
+/** A table's uid and its last known name, which a rename may have outdated. */
 const likelyTable = struct({ uid: f64, name: string });
 
 /** Served by the mnode leader. The caller checks the user's rights. */
 export const undoCalls = service('feed', {
-  /** Lists a statement before it changes anything, or says why it cannot be undone. */
+  /**
+   * Adds a statement to the mnode's list of undoable changes before it changes anything, or says
+   * why it cannot be undone.
+   */
   beginUndoable: call({
     ...options,
     // A repeated call would leave an entry without rows.
@@ -55,7 +58,10 @@ export const undoCalls = service('feed', {
     request: struct({ db: string, id: f64, rows: f64 }),
     response: bool,
   }),
-  /** `droppedColumns` are those of its table that can be brought back too. */
+  /**
+   * Looks up a listed statement. `droppedColumns` are the dropped columns of its table that can be
+   * brought back too.
+   */
   findUndoable: call({
     ...options,
     request: struct({ id: f64 }),
@@ -69,7 +75,10 @@ export const undoCalls = service('feed', {
       unlisted: advisory(Level.unlistedStatements, unlisted),
     }),
   }),
-  /** Notes a statement that has just run, so that `undo last` can warn of it. */
+  /**
+   * Notes a statement that has just run and that `undo` cannot take back, so that `undo last` can
+   * warn of it.
+   */
   noteUnlisted: call({
     ...options,
     since: Level.unlistedStatements,
@@ -83,7 +92,10 @@ export const undoCalls = service('feed', {
     request: struct({ user: string }),
     response: maybe(f64),
   }),
-  /** Records what an undo has left: of the rows of some vgroups, or of the tables whose tags were set. */
+  /**
+   * Saves the progress of an undo. `remainders` are the rows of some vgroups that it has not
+   * restored, and `returnedTables` the uids of the tables whose tags it has set back.
+   */
   saveRemainders: call({
     ...options,
     since: Level.undoProgress,
@@ -96,8 +108,9 @@ export const undoCalls = service('feed', {
     response: nothing,
   }),
   /**
-   * Tells the continuous queries that a deleted range has all its rows again, or that tags are back.
-   * Returns those that may keep results from the meantime.
+   * Tells the continuous queries that an undo has restored all rows of a deleted range, or earlier
+   * tag values. Returns the queries that may keep results from the time between the change and its
+   * undo.
    */
   reportUndo: call({
     ...options,
@@ -119,7 +132,10 @@ const stepOptions = { ...options, since: Level.batchedDrops, deadlineMs: 120_000
 
 /** The steps of `drop tables` and of its undo. Served by the mnode leader. */
 export const batchedDropCalls = service('feed', {
-  /** Drops those that exist and that the user may write to. Returns how many of them the change has. */
+  /**
+   * Drops those of `tables` that exist and that the user may write to. Returns how many of `tables`
+   * the change has dropped, including those of an earlier attempt.
+   */
   dropChildTables: call({
     ...stepOptions,
     request: struct({ db: string, user: string, undoId: optional(f64), tables: list(likelyTable) }),
@@ -145,7 +161,10 @@ const mergeOptions = { ...stepOptions, since: Level.mergedSuccessors };
  * place of the dropped ones. Served by the mnode leader. The caller checks the rights.
  */
 export const successorCalls = service('feed', {
-  /** The next tables of a change that can return. Once there are none, `undropChildTables` ends it. */
+  /**
+   * The next dropped tables of a change that can be brought back. Once there are none, the caller
+   * ends the undo with `undropChildTables`.
+   */
   tablesToUndrop: call({
     ...mergeOptions,
     request: struct({ db: string, id: f64 }),

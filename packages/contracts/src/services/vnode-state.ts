@@ -70,7 +70,10 @@ const usage = struct({
   memoryBytes: count,
 });
 
-/** What a replica's tables hold (table-memory.ts), after the change from the mnode with that number. */
+/**
+ * The memory that a replica's tables take (table-memory.ts), once it has applied the mnode's
+ * changes up to the number `lastChange`.
+ */
 const tableMemory = struct({ bytes: count, lastChange: count });
 
 /** The statistics of one replica. */

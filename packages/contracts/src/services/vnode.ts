@@ -66,7 +66,7 @@ export type VnodeCatalog = TypeOf<typeof catalog>;
 /** The most tables to weigh in one call. The vnode needs about 200 bytes for each meanwhile. */
 export const MAX_WEIGHED_TABLES = 32_768;
 
-/** What single tables weigh, by which a split chooses those that move. */
+/** The size and recent writes of each table, by which a split chooses the tables that move. */
 const tableLoads = struct({
   /** In segment files, plus an estimate of what the unflushed rows will take there. */
   bytes: f64Array,
@@ -325,8 +325,8 @@ export const vnodeCalls = service('vnode', {
     maxBytes: MAX_LARGE_BYTES,
   }),
   /**
-   * Whether a new tag has taken a child table out of the condition after `afterMs`, which counts
-   * from 1970. Also true if the vnode does not remember that far back.
+   * Whether a change of a tag value has made a child table stop meeting the condition after
+   * `afterMs`, in ms since 1970. Also true if the vnode does not remember that far back.
    */
   hasLeftCondition: call({
     since: Level.tableGrants,
@@ -336,9 +336,10 @@ export const vnodeCalls = service('vnode', {
     maxBytes: MAX_LARGE_BYTES,
   }),
   /**
-   * The `tagValueHash` of every value in the tables that the changes up to `lastChange` have created.
-   * `hashes` is undefined above MAX_TAG_VALUES. `lastSplit` is as for `query`. With `coversFrom`, it
-   * also has each value that was replaced after the `guardTags` of that number.
+   * The `tagValueHash` of every tag value in the tables that the mnode's changes up to `lastChange`
+   * have created. `hashes` is undefined if there are more than MAX_TAG_VALUES. If `coversFrom` is
+   * set, `hashes` also has the values that were replaced since the `guardTags` change with that
+   * number. `lastSplit` is as for `query`.
    */
   tagValues: call({
     since: Level.tagDirectory,

@@ -27,7 +27,10 @@ export class LoadMeter {
   #usage = { cpu: 0, memory: 0 };
   #calls = 0;
 
-  /** In the load, the disks count as one, which is full if none of them has `minimalDataDirGB` free. */
+  /**
+   * The reported load treats all disks as one, which is full if none of them has `minimalDataDirGB`
+   * free.
+   */
   constructor(accounts: DiskAccounts, capacity: Capacity) {
     this.#accounts = accounts;
     this.#capacity = capacity;

@@ -156,7 +156,8 @@ export class ReplicationNetwork {
       const peers = map.dnodes.map((dnode) => peerOf(dnode, route));
       for (const { dnodeId } of peers)
         if (!this.#heardAt.has(dnodeId)) this.#heardAt.set(dnodeId, clock.monotonic());
-      // A peer keeps its connection when its address changes, but this may be another arbitrator.
+      // A peer keeps its connection when its address changes. But a new address may belong to
+      // another arbitrator, so the old one is removed from the peers first.
       if (arbitrator !== this.#dialledArbitrator) this.#transport.setPeers(peers);
       this.#dialledArbitrator = arbitrator;
       this.#transport.setPeers(

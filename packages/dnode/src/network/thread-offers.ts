@@ -13,9 +13,12 @@ import {
   type ThreadOffer,
 } from '@tdnode/sync';
 
-/** The kind of the frame, which continues those of query-frames.ts. */
+/** The kind byte of an offer frame. It continues the numbering of query-frames.ts. */
 const OFFER_FRAME = 8;
-/** A thread that hangs takes no sockets, and each that waits for it holds a file descriptor. */
+/**
+ * The most sockets that may wait for one thread. A hung thread adopts none, and each waiting socket
+ * holds a file descriptor.
+ */
 const MAX_WAITING_SOCKETS = 64;
 
 /** An engine or HTTP worker that has `ThreadLinks`. */
@@ -53,9 +56,11 @@ interface Exchange {
 }
 
 /**
- * The main thread's part in the connections between threads (docs/internals/protocols/transport.md).
- * It exchanges offers with the other dnodes, tells the threads whom they may dial, and hands them
- * the connections that arrive.
+ * The main thread's part in the connections between threads
+ * (docs/internals/protocols/transport.md). It exchanges *offers* with the other dnodes, tells the
+ * threads whom they may dial, and hands them the connections that arrive. An offer has the numbers
+ * of a dnode's engines and workers that take connections, and a random ticket that a dialler must
+ * present.
  */
 export class ThreadOffers {
   readonly #options: ThreadOffersOptions;
@@ -130,7 +135,10 @@ export class ThreadOffers {
     return true;
   }
 
-  /** Hands a connection to its thread, or closes it. The dialler then uses the main connection. */
+  /**
+   * Hands an incoming connection to its thread. If the connection is not admitted, closes it, and
+   * the dialler then uses the main connection.
+   */
   handOff({ from, thread: id, ticket }: Preamble, socket: Socket): void {
     const expected = this.#exchanges.get(from)?.ticket;
     const target = this.#threads.get(threadName(id));

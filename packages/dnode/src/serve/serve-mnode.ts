@@ -64,7 +64,10 @@ export function feedOf(source: MnodeSource): FeedService {
   return routed(feedCalls, (invoke) => ask(source, ({ feed }) => invoke(feed)));
 }
 
-/** The caller learns nothing that another thread's selects could still miss. */
+/**
+ * Runs a request, and delays its outcome until all recalled read leases have ended. Otherwise the
+ * caller could learn of a change that another thread's selects would still miss.
+ */
 async function ask<T>(
   { current, freshness }: MnodeSource,
   request: (service: MnodeService) => T | Promise<T>,

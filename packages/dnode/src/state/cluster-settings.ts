@@ -72,7 +72,10 @@ export class ClusterSettings implements SettingsHost {
     return { ...configOfSettings(settingValuesOf(this.#config)), ...this.shared.current() };
   }
 
-  /** A cluster that stores no settings yet is being upgraded, and all its dnodes must agree. */
+  /**
+   * The setting `postgresResults`. It is `0.3` while the cluster stores no settings, because such a
+   * cluster is being upgraded, and all its dnodes must give the same results.
+   */
   get postgresResults(): string {
     return this.#isStored ? this.#config.postgresResults : '0.3';
   }
@@ -103,7 +106,10 @@ export class ClusterSettings implements SettingsHost {
     this.#logChanges(before);
   }
 
-  /** Until the settings are stored, the leader sends those of its file that concern backups. */
+  /**
+   * Adopts the backup settings of the mnode leader's taos.cfg, which that leader sends until the
+   * cluster stores its settings.
+   */
   adoptBackupParameters(parameters: BackupParameters | undefined): void {
     this.adopt({ version: UNSTORED, values: settingValuesOf(parameters ?? {}) });
   }

@@ -212,7 +212,7 @@ export class VnodeExecutor {
   /** Reads all vnodes without waiting long, and converts those that were not dropped meanwhile. */
   async #readAll<T>(convert: (vgId: number, reading: Reading) => T): Promise<T[]> {
     const vgIds = [...this.#vnodes.keys()] as VgId[];
-    // A request would start an engine that has no vnodes.
+    // Ask only the engines that have vnodes, because a request would start any other.
     const readers = new Set(vgIds.map((vgId) => this.#readerOf(vgId)));
     const asking = Array.from(readers, async (reader) => [reader, await reader.prompt()] as const);
     const readings = new Map(await Promise.all(asking));

@@ -132,7 +132,8 @@ export class Backups {
   async archiveNow(db: string, kind: StepKind): Promise<void> {
     if (this.#context.config.backup.walIntervalMs === 0 || !stateOf(this.#context).dbs.has(db))
       return;
-    // A step covers only the milliseconds before its own, and this one may have acknowledged writes.
+    // An archive step covers only the milliseconds before the one in which it runs. Writes may have
+    // been acknowledged in the current millisecond, so wait for the next.
     await this.#context.clock.sleep(NEXT_MILLISECOND_MS);
     // If the target cannot be listed, `tick` logs that.
     const archived = this.#load().then(({ archives }) => archives?.step(db, kind));

@@ -1,6 +1,7 @@
 /**
- * Finds the cluster's grants on the originals of what a backup has. They are those of today, so that
- * no revoked right returns. An original may have been renamed or dropped since the backup.
+ * Finds the cluster's grants on the *originals*: the database, tables and views from which a backup
+ * was taken. It uses the current grants, not those at the time of the backup, so that a restore
+ * brings back no revoked right. An original may have been renamed or dropped since the backup.
  */
 import { databaseId } from '@tdnode/backup-store';
 import type { Grant } from '@tdnode/common';
@@ -29,20 +30,27 @@ export class OriginalGrants {
   readonly #sourceId: string;
   /** The database that was backed up, unless it is dropped. */
   readonly #original: DbState | undefined;
-  /** Without that, the dropped ones that continue it, oldest first. A restored copy may have been dropped too. */
+  /**
+   * If `#original` is undefined, the dropped databases with the backup's database id, oldest first.
+   * There can be several, because a restored copy may have been dropped too.
+   */
   readonly #dropped: readonly DroppedDatabase[];
 
   constructor(state: SdbState, { db, backup }: RestorePoint) {
     this.#state = state;
     this.#source = db;
     this.#sourceId = databaseId(backup.clusterId, db);
-    // After a rename and a restore under the old name, two have that id.
+    // Two databases have that id if the original was renamed, and a backup was then restored under
+    // the old name.
     const originals = [...state.dbs.values()].filter((one) => this.#isOriginal(one));
     this.#original = originals.find(({ name }) => name === db.name) ?? originals[0];
     this.#dropped = this.#original === undefined ? this.#droppedOriginals() : [];
   }
 
-  /** By user, the grants on the whole database. A dropped one has them until it is purged. */
+  /**
+   * By user, the grants on the whole original database. A dropped database keeps its grants until
+   * it is purged.
+   */
   onDatabase(): Map<string, Grant | undefined> {
     const { users } = this.#state;
     const name = this.#original?.name;
@@ -51,12 +59,14 @@ export class OriginalGrants {
     if (name !== undefined)
       return new Map(Array.from(users.values(), (user) => [user.name, ownGrant(user)]));
     const found = new Map<string, Grant | undefined>();
-    // A revoke reaches all of these, so each counts.
+    // A revoke also applies to dropped databases, so none of them has a revoked grant, and the
+    // grants of each count.
     for (const { records, droppedAt } of this.#dropped) {
       for (const record of records) {
         if (record.kind !== 'setGrants') continue;
         const user = users.get(record.user);
-        // As for `undrop`: a later user of that name, or one with a privilege instead, gets nothing.
+        // As for `undrop`, a user gets nothing if it was created after the drop, or now has a
+        // privilege instead of grants.
         if (user?.grants !== undefined && user.created <= droppedAt)
           found.set(user.name, record.grants?.[0]);
       }
@@ -64,19 +74,26 @@ export class OriginalGrants {
     return found;
   }
 
-  /** What a grant is on: in the backup, the uid of a table or the name of a view. Undefined if that has neither. */
+  /**
+   * Identifies a grant's object in the backup: a table by its uid, and a view by its name.
+   * Undefined if the backup does not have the object.
+   */
   objectOf(grant: TableGrant): number | string | undefined {
     const source = this.#source;
     const databases = [this.#original ?? source, ...this.#dropped];
     if (!databases.some(({ name }) => name === grant.db)) return undefined;
     const uid = this.#uidsOf(grant).find((one) => creationTimeOf(source, one) === grant.created);
     if (uid !== undefined) return uid;
-    // A view has no uid, a purged table has lost it, and a table that was restored before has another.
+    // Match by name and creation time instead. A view has no uid, that of a purged table is no
+    // longer known, and a table that was restored before has a new one.
     if (objectNamed(source, grant.table)?.created !== grant.created) return undefined;
     return tableMeta(source, grant.table)?.uid ?? grant.table;
   }
 
-  /** A view as its grants have last meant it. Undefined if it was dropped, or its database purged. */
+  /**
+   * The latest definition of an original view, for which its grants are meant. Undefined if the
+   * view was dropped, or its database purged.
+   */
   latestView(name: string): ViewDefinition | undefined {
     if (this.#original !== undefined) return this.#original.views.get(name);
     const views = this.#dropped.at(-1)?.records.filter((record) => record.kind === 'putView');

@@ -2,7 +2,10 @@
 import type { SourceLoss, StreamSource, StreamState } from '@tdnode/contracts';
 import type { NewUids } from './new-uids.ts';
 
-/** The uids of tables that are not restored are forgotten, since they may be those of others here. */
+/**
+ * Drops the uids of tables that are not restored, because in this cluster they may belong to other
+ * tables.
+ */
 export function renumberedStream(stream: StreamState, uids: NewUids): StreamState {
   const { rollup, source, owners } = stream;
   const restored = [...(owners ?? [])].filter(([uid]) => uids.has(uid));

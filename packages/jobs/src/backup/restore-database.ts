@@ -226,7 +226,8 @@ export class DatabaseRestore implements RestorePart {
     places: readonly (readonly number[])[],
   ): Promise<readonly NewVgroup[]> {
     const { point, selection } = this.#order;
-    // Dnodes below this level need uids that keep their distances. That can double the next uid.
+    // Dnodes below this level can only shift all uids by the same amount, so the new uids must keep
+    // the gaps between the old ones. Reserving such a range can double the cluster's next uid.
     const isDense = this.#level >= Level.restoredIds;
     const plan = new UidPlan(selection.oldUids, [...point.db.transfers.keys()], isDense);
     const { vgroups, firstUid } = await building.reserve(places, plan.count);
@@ -234,7 +235,10 @@ export class DatabaseRestore implements RestorePart {
     return vgroups;
   }
 
-  /** Encodes the tables and, if the cluster has the level for that, logs them. `records` cannot pause. */
+  /**
+   * Encodes the tables and, from `Level.stagedTables` on, logs them as a stage. That is done here,
+   * in pieces, because `records` is synchronous and cannot let other work run.
+   */
   async stage(): Promise<void> {
     const { sdb } = this.#context;
     const { point, selection, name: db, target } = this.#order;
@@ -254,7 +258,7 @@ export class DatabaseRestore implements RestorePart {
       }
       this.#tableRecords.push({ ...records, tables: [] });
       for (const { rows } of records.tables) {
-        // No other stage begins at this version.
+        // The version of the stage's first record serves as its id, since it is unique.
         this.#stageId ??= sdb.version + 1;
         await sdb.propose([{ kind: 'stageTables', db, stage: this.#stageId, rows }]);
       }
@@ -382,7 +386,10 @@ export class DatabaseRestore implements RestorePart {
     return others;
   }
 
-  /** A copy under another name counts for root, or else it would use up the `max_tables` of its creators. */
+  /**
+   * The user for whose `max_tables` a restored table counts. A copy under another name counts for
+   * root (undefined), so that it does not use up the limit of the original's creator.
+   */
   #creatorOf(old: RestoredTable): string | undefined {
     const { point, name } = this.#order;
     if (this.#level < Level.userUsage || name !== point.db.name) return undefined;
@@ -406,7 +413,10 @@ export class DatabaseRestore implements RestorePart {
     return [];
   }
 
-  /** Otherwise the scores would gather the vgroups of a database that was spread. */
+  /**
+   * Marks the copy of a spread database as spread too. Otherwise balancing by scores would undo the
+   * even placement of its vgroups.
+   */
   #spreadRecords(): SdbRecord[] {
     const { point, name, target } = this.#order;
     const isKept = target === undefined && isSpread(point.db) && this.#level >= Level.spreading;

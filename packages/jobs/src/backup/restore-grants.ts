@@ -1,4 +1,7 @@
-/** The grants of a restored database, supertable or table: `with grants`, or the remark that they are missing. */
+/**
+ * The grants on a restored database, supertable or table. A restore `with grants` copies them from
+ * the original, and any other adds a remark that they are missing.
+ */
 import { GRANTS_MAX, TaosError, allows, rightsOf, withRights, type Grant } from '@tdnode/common';
 import type { SdbRecord, TableGrant, UserState } from '@tdnode/contracts';
 import {
@@ -24,13 +27,19 @@ interface Grants {
 /** What a restore means for one user or limited token. */
 interface Holder {
   readonly user: UserState;
-  /** Its present grants, except those that a restored view of the old name would make unsafe. */
+  /**
+   * The user's present grants, except those that would apply to a view that is restored under its
+   * old name, and be `unsafe` there (see `ViewFit`).
+   */
   readonly kept: Grants;
-  /** The same, once those on the original also apply to the copy. Undefined if that adds none. */
+  /**
+   * `kept`, plus the user's grants on the original, applied to the copy. Undefined if that adds no
+   * right.
+   */
   readonly extended: Grants | undefined;
   /** A condition names a tag that the backup lacks, or has under another name. */
   readonly hasUnfitCondition: boolean;
-  /** Of its grants on the restored views. */
+  /** The problems of the user's grants on the restored views. */
   readonly viewFits: ReadonlySet<ViewFit>;
 }
 
@@ -95,7 +104,8 @@ function holdersOf(state: SdbState, request: RestoreRequest, withGrants: boolean
     const kept: TableGrant[] = [];
     for (const grant of ownTableGrants) {
       const fit = viewFitOf(grant, originals, request);
-      // Under the old name, a grant returns without being copied.
+      // If the database is restored under its old name, the grant applies again without being
+      // copied.
       const returns = grant.db === db;
       if (fit !== 'fits' && (returns || withGrants)) viewFits.add(fit);
       if (fit !== 'unsafe') safe.push(grant);
@@ -140,7 +150,10 @@ function copyOf(
   return schema === undefined ? selection.tables.withUid(object) : { name: schema.name, schema };
 }
 
-/** Returns the same list if it has those rights already, as after a restore under the old name. */
+/**
+ * Adds `grant` to the list, merging its rights into an entry that `isAlike`. Returns `all` itself
+ * if that has the rights already, as after a restore under the old name.
+ */
 function including<G extends Grant>(
   all: readonly G[],
   grant: G,

@@ -16,7 +16,10 @@ export interface RestorePart {
   readonly remarks: readonly string[];
   /** Seeds and opens the vnodes. */
   build(building: NewVgroups): Promise<void>;
-  /** Logs ahead what would make `records` slow to apply. No checkpoint may come between the two. */
+  /**
+   * Logs in advance the tables that would make the result of `records` slow to apply. No checkpoint
+   * may come between `stage` and `records`, because it discards staged tables.
+   */
   stage?(): Promise<void>;
   /** Must be proposed in the same event loop iteration. Throws if the catalog no longer fits. */
   records(): SdbRecord[];

@@ -71,7 +71,8 @@ async function attemptBackup(
     ({ key, needsRewrite }) => !needsRewrite && !damaged.has(key),
   );
   const upload = new Upload(order, prefix, new Map(stored.map(({ key, size }) => [key, size])));
-  // Not the backup's id: an earlier attempt may have left steps of an archive that it began.
+  // A new archive gets a fresh id instead of the backup's, because an earlier attempt at this
+  // backup may have begun an archive and left steps of it behind.
   const archiveId = backupId(context.clock.now(), clusterId);
   let beginsArchive = false;
   try {

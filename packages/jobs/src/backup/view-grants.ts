@@ -1,13 +1,20 @@
-/** A grant on a view was given for its present definition, and a backup may have an earlier one that shows more. */
+/**
+ * Checks whether a grant on a view is safe for the restored view. The grant was given for the
+ * view's present definition, but a backup may have an earlier one that shows more.
+ */
 import type { TableGrant, ViewDefinition } from '@tdnode/contracts';
 import { movedView } from '@tdnode/mnode';
 import type { OriginalGrants } from './original-grants.ts';
 import type { RestoreRequest } from './restore-database.ts';
 
 /**
- * - `fits`: the grant is on no restored view, or that lends no rights, or has not changed.
- * - `changed`: the restored view lends its owner's rights, and may have had another select.
- * - `unsafe`: it lends them, although the grant is meant for `sql security invoker`.
+ * A view without `sql security invoker` reads its tables with its owner's rights.
+ * - `fits`: the grant is not on a restored view, or that view has `sql security invoker`, or it has
+ *   not changed since the backup.
+ * - `changed`: the restored view uses its owner's rights, and may have another select than the one
+ *   that was granted.
+ * - `unsafe`: the restored view uses its owner's rights, although the granted view has
+ *   `sql security invoker`.
  */
 export type ViewFit = 'fits' | 'changed' | 'unsafe';
 

@@ -41,7 +41,10 @@ import { seedPieces, type SeedTables } from './seed-catalog.ts';
 /** New vgroups that begin as copies. */
 export type CopiesRequest = VgroupsRequest & Required<Pick<VgroupsRequest, 'purpose'>>;
 
-/** The load of a vgroup that is restored from a snapshot. The WAL after it shrinks to an unknown size, and is left out. */
+/**
+ * The load of a vgroup that is restored from a snapshot. The WAL after the snapshot is not counted,
+ * because the size of its rows in segment files is unknown.
+ */
 export function restoredLoad(
   tables: number,
   files: readonly Pick<ImageFile, 'size'>[],
@@ -195,7 +198,7 @@ export class NewVgroups {
   readonly #context: Context;
   readonly #job: Job;
   readonly #vgroups: NewVgroup[] = [];
-  /** The ends of their reservations of disk space. */
+  /** The functions that release the disk space reserved for the vgroups. */
   readonly #releases: (() => void)[] = [];
   #mayBeCommitted = false;
 
@@ -215,7 +218,8 @@ export class NewVgroups {
       .map(({ id }) => id)
       .filter((id) => !cluster.liveness.of(id).isDisconnected);
     const candidates = usable.filter((id) => planned.includes(id));
-    // Replicas are left out for dnodes that are down, but not for those that are full.
+    // A vgroup may begin with fewer replicas because dnodes are down, but not because the usable
+    // dnodes lack room for its copy.
     const least = Math.max(request.least, Math.min(request.db.replica, usable.length));
     const places =
       planNewVgroups(input, { ...request, candidates, least: request.db.replica }) ??

@@ -39,8 +39,9 @@ export interface SeedContent {
 export type SeedTables = AsyncIterable<readonly SeedTable[]> | Iterable<readonly SeedTable[]>;
 
 /**
- * Returns the changes that define the schemas, each with its dropped columns that can be brought
- * back. Both are of one version, because a vnode discards the values of a column that is in neither.
+ * Returns the changes that define the schemas, and that list each schema's dropped columns which an
+ * undo can bring back. The schemas and those lists must come from the same version of the catalog,
+ * because a vnode discards the values of a column that is in neither.
  */
 export function seedSchemas(context: Context, { db, supertables, tables }: SeedContent): Change[] {
   const normals = tables.flatMap(({ name, schema }) =>
