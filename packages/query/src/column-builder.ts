@@ -3,7 +3,7 @@ import type { SqlType, StrVector, TagValue, Vector } from '@tdnode/common';
 
 /** A string up to this length is copied in a loop, which costs less than a view of it. */
 const SHORT_BYTES = 32;
-/** A column of strings begins with the smaller of these sizes, and grows. */
+/** The first buffer of a string column has the smaller of these two sizes, and then grows. */
 const FIRST_BYTES = 1024;
 const FIRST_BYTES_PER_ROW = 16;
 

@@ -70,7 +70,7 @@ export interface LatestSpec extends Pick<ScanSpec, 'colIds' | 'columns' | 'from'
   readonly skipsNulls: readonly boolean[];
 }
 
-/** Tables that all differ in some keys, in the order of those. */
+/** Tables that all have different values of some keys, sorted by those values. */
 export interface KeyOrder {
   /** Ascending. */
   readonly tids: Uint32Array;
@@ -118,7 +118,10 @@ export interface TableSets {
  * like the ticks.
  */
 export interface Scan {
-  /** At least the number of all its rows, and at least 1. Only a scan of few rows need say it. */
+  /**
+   * An upper bound of the scan's total number of rows, and at least 1. Only a scan of few rows
+   * needs to give it.
+   */
   readonly maxRows?: number;
   /** The table with this uid, or undefined if this vnode does not have it. */
   table(uid: number): ScanTable | undefined;

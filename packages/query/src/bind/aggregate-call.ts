@@ -219,7 +219,10 @@ function bindArgument(
   return input;
 }
 
-/** Packs the value, so that a NULL differs from a row that fails the filter. */
+/**
+ * `last_row` with a filter. It packs the value, so that a NULL value differs from a row that fails
+ * the filter.
+ */
 function lastRowWhere(condition: Expr, value: Expr, exprs: Exprs): BoundCall {
   const input = withFilter(exprs.call('row value', [exprs.boolean(true), value]), condition, exprs);
   return { definition: valueAtLast, input, parameters: [value.type], result: typeOf(value) };

@@ -121,7 +121,7 @@ export class Aggregation {
     return { ...aggregated(input, keys, calls), window: this.window, companions, time };
   }
 
-  /** The call for a column beside `mode(counted)`. */
+  /** The call that computes a column which is selected beside `mode(counted)`. */
   #atMode(counted: Expr, { field, expr }: Named): AggregateCall {
     const input = rowAtMode(this.#exprs, counted, expr);
     return { field, name: 'value at mode', input, parameters: [expr.type], carries: false };
@@ -154,7 +154,7 @@ function nameOf(expr: Expr): string {
     .join(', ')})`;
 }
 
-/** A form such as `top or null` has the name of its function first. */
+/** The SQL name of a call's function: `top` for the internal form `top or null`. */
 function writtenName({ name }: AggregateCall): string {
   return name.replace(/ or null$/u, '');
 }

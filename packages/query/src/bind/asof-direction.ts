@@ -1,6 +1,6 @@
 /**
- * Which right row is the nearest in an asof join. Its conditions say so, or else it is the latest
- * one at or before the left row.
+ * Decides in which direction an asof join looks for the nearest right row. The join's conditions
+ * determine that; by default, the nearest row is the latest one at or before the left row.
  */
 import { invalidOperation, SqlType } from '@tdnode/common';
 import { fieldsIn, readsOnly, type Expr, type Exprs, type Field } from '../logical/expr.ts';
@@ -10,19 +10,24 @@ import { reachOf, type Times } from './time-reach.ts';
 
 /** A comparison of a left and a right time, as `left op right`. */
 export interface TimeComparison extends Times {
-  /** The condition that says just this; undefined if it is only implied. */
+  /**
+   * The written condition that is exactly this comparison; undefined if it is only implied by one.
+   */
   readonly condition: Expr | undefined;
   readonly op: AsofOperator;
 }
 
-/** What speaks for a comparison. Each weight exceeds all that the lower ones can add, on both sides together. */
+/**
+ * The weights by which `nearestBy` ranks comparisons. Each exceeds the most that the lower ones can
+ * add up to, counting both sides of a comparison.
+ */
 const Rank = { inequality: 20, column: 6, tableTime: 2, written: 1 } as const;
 
 /**
- * The comparison that says which rows are the nearest, whatever the order of the conditions: an
- * inequality before an equality, of columns before expressions, of the tables' times before other
- * columns, and a written one before an implied one. Throws TaosError if that leaves several which
- * choose different rows.
+ * Chooses the comparison that says which rows are the nearest, whatever the order of the
+ * conditions. In order of importance, it prefers an inequality to an equality, columns to
+ * expressions, the tables' time columns to other columns, and a written comparison to an implied
+ * one. Throws TaosError if several rank highest and would choose different rows.
  */
 export function nearestBy(
   conditions: readonly Expr[],
@@ -31,7 +36,8 @@ export function nearestBy(
   exprs: Exprs,
 ): TimeComparison | undefined {
   const written = comparisonsIn(conditions, rightFields);
-  // Nothing outranks this, so the other conditions need not be probed.
+  // A written inequality of the tables' times outranks all else, so the other conditions need not
+  // be probed.
   const isDecided = written.some(
     ({ left, right, op }) => op !== '=' && tableTimes.includes(left) && tableTimes.includes(right),
   );
@@ -69,7 +75,7 @@ export function requireBackwards(conditions: readonly Expr[], times: Times, expr
   const reads = (expr: Expr, time: ReadonlySet<Field>): boolean =>
     fieldsIn([expr]).some((field) => time.has(field));
   const readsBoth = (expr: Expr): boolean => reads(expr, left) && reads(expr, right);
-  // As `hour(a.ts) = hour(b.ts)` does, these only group the rows.
+  // A condition such as `hour(a.ts) = hour(b.ts)` only groups the rows, and gives no direction.
   const isKey = (one: Expr): boolean =>
     one.kind === 'call' && (one.name === '=' || one.name === '<>') && !one.args.some(readsBoth);
   for (const condition of conditions.filter((one) => readsBoth(one) && !isKey(one))) {
@@ -132,7 +138,8 @@ function isOneSided({ condition, left, right, op }: TimeComparison): boolean {
 /** The greatest `later - earlier` that a condition allows; undefined if it is another kind of condition. */
 export function toleranceOf(condition: Expr, later: Expr, earlier: Expr): number | undefined {
   if (condition.kind !== 'call' || !/^[<>]=?$/u.test(condition.name)) return undefined;
-  // The condition as a sum that is below 0, or at most 0.
+  // Rewrite the condition as `sum < 0` or `sum <= 0`. `sum` has the coefficients of the two times,
+  // and the constant term.
   const sum = { later: 0, earlier: 0, ticks: 0 };
   const add = (term: Expr, sign: number): boolean => {
     if (term === later) sum.later += sign;

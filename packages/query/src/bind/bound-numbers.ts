@@ -1,6 +1,7 @@
 /**
- * A number that a client binds beside a text. Dialect 3 would read every text as the number that it
- * starts with, so that `customer = ?` with 0 held for all customers.
+ * Comparisons of a text with a number that a client has bound as a parameter. Dialect 3 normally
+ * reads a text as the number that it starts with, so `customer = ?` with 0 would hold for all
+ * customers.
  */
 import { isTextType } from '@tdnode/common';
 import { boundNumberText, type Expression } from '@tdnode/sql';
@@ -18,8 +19,9 @@ export interface Operand {
 const ORDERED: ReadonlySet<string> = new Set(['<', '<=', '>', '>=']);
 
 /**
- * The operand as it is compared with `other`. A text equals a bound number only if it is that
- * number's digits, and is less or greater only if all of it is a number.
+ * Converts an operand for its comparison with `other`, if one is a text and the other a bound
+ * number. For equality, the number becomes the text of its digits. For an order, the text is cast
+ * to a number, and is neither less nor greater unless all of it is a number.
  */
 export function besideBound(
   op: string,

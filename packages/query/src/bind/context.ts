@@ -24,7 +24,10 @@ export interface BindContext {
   readonly sources: Sources;
   /** The scopes of the selects around the subquery that is being bound. */
   readonly enclosing: readonly Scope[];
-  /** Binds a subquery. Its `where` and its items may use the names of `outer`, and its stars stand for `ofStars`. */
+  /**
+   * Binds a subquery. Its `where` and its items may use the names of `outer`, and a `*` in it
+   * expands only to the columns that `ofStars` demands.
+   */
   readonly bindQuery: (select: SelectStatement, outer?: Scope, ofStars?: Demand) => BoundQuery;
 }
 
@@ -80,7 +83,10 @@ export interface Dialect {
   readonly written?: (select: SelectBranch, scope: Scope) => SelectBranch;
   /** Binds the calls of aggregates, if not all have their plain meaning. */
   readonly aggregate?: (call: Call, site: Site) => BoundCall;
-  /** What `update` and `delete` use instead, to find their rows and to compute new values. */
+  /**
+   * The dialects that `update` and `delete` use instead of this one: one to find their rows, and
+   * one to compute new values.
+   */
   readonly inCorrections?: { readonly rows: Dialect; readonly values: Dialect };
   readonly addedRows?: () => AddedRows;
   /** Without it, expressions have only storage types. */
@@ -103,9 +109,9 @@ export interface Dialect {
   /** Over a window join, functions such as `csum` start again for each left row. */
   readonly hasSeriesPerLeftRow: boolean;
   /**
-   * Converts what other dialects refuse: a number to a condition, a time to a factor, a fraction to
-   * bits, any string to the number that it starts with, and a number to the string of a fill. It
-   * also lets windows of months slide.
+   * The dialect makes conversions that others refuse: a number to a condition, a time to a factor,
+   * a fraction to an operand of a bit operator, any string to the number that it starts with, and a
+   * number to the string of a fill. It also lets windows of months slide.
    */
   readonly isLenient: boolean;
   /** `diff` gives BIGINT or DOUBLE, whatever the width of its input. */
@@ -133,7 +139,10 @@ export interface BoundQuery {
   readonly correlation: readonly Expr[];
   /** The conditions are over the rows below the query's aggregate or limit; see `dependent-join.ts`. */
   readonly isDependent?: true;
-  /** If the columns use outer fields: `node` lacks them, and the caller computes them after its join. */
+  /**
+   * Set if the query's columns use outer fields. `node` then lacks those columns, and the caller
+   * computes them after its join.
+   */
   readonly afterJoin?: { readonly values: readonly Named[]; readonly isMatched: Field };
   /** Of a correlated aggregate without groups; `node` then is only the aggregate. */
   readonly onlyRow: OnlyRow | undefined;

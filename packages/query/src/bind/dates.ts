@@ -1,6 +1,6 @@
 /**
- * Arithmetic on dates, and the fields of a duration, in the dialects without logical types. All is built
- * from the functions that every release has.
+ * Arithmetic on dates, and the fields of a duration, in the dialects without logical types. The
+ * results use only scalar functions that every release has.
  */
 import { MS_PER_DAY, SqlType, invalidOperation, ticksPerSecond } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
@@ -24,7 +24,10 @@ const DURATION_FIELDS: ReadonlyMap<
   ['microsecond', { unitMs: 0.001, periodMs: 60_000 }],
 ]);
 
-/** The meaning of an operand. PostgreSQL's dialect has types for that. */
+/**
+ * Whether an operand is a date, a number of days or a duration. Always undefined in PostgreSQL's
+ * dialect, whose logical types say that.
+ */
 export function meaningAt(
   { written, value }: Operand,
   { context, scope }: Site,
@@ -59,7 +62,10 @@ export function dateArithmetic(
   return undefined;
 }
 
-/** Days have 23 to 25 hours, so the result is the date of the noon that many times 24 hours away. */
+/**
+ * Adds days to a date, or subtracts them. A day has 23 to 25 hours, so this starts at the date's
+ * noon, moves by multiples of 24 hours, and takes the date there.
+ */
 function plusDays(date: Expr, op: string, days: Expr, context: BindContext): Expr {
   const { exprs } = context;
   if (days.kind === 'constant' && days.value !== null) requireDayCount(Number(days.value));
@@ -83,7 +89,10 @@ function daysBetween(later: Expr, earlier: Expr, context: BindContext): Expr {
   return exprs.call('cast', [exprs.call('round', [days])], BIGINT);
 }
 
-/** An operand, in ticks if it is the difference of two dates and the other a duration or a time. */
+/**
+ * The value of an operand. If it is the difference of two dates, and `other` is a duration or a
+ * time, it is converted from days to ticks.
+ */
 export function besideTicks(operand: Operand, other: Operand, site: Site): Expr {
   const { value } = operand;
   // Most operands are excluded by their types, without a look at how they are written.
@@ -94,8 +103,9 @@ export function besideTicks(operand: Operand, other: Operand, site: Site): Expr 
 }
 
 /**
- * `date_part(field, duration)`, or a short form such as `hour(duration)`. Undefined for any other call,
- * which would read the ticks as a time in 1970. Throws TaosError.
+ * Binds `date_part(field, duration)`, or a short form such as `hour(duration)`. The ordinary
+ * functions would read the duration's ticks as a time in 1970. Undefined for any other call. Throws
+ * TaosError.
  */
 export function fieldOfDuration(
   name: string,
@@ -134,7 +144,8 @@ function durationField(name: string, ticks: Expr, context: BindContext): Expr {
   const unitTicks = (unitMs * ticksPerSecond(exprs.precision)) / 1000;
   if (unitTicks < 1)
     return exprs.call('integer *', [rest, exprs.constant(Math.round(1 / unitTicks), BIGINT)]);
-  // The division is exact, and so cannot round up to the next unit.
+  // Subtracting the remainder first makes the division exact, so it cannot round up to the next
+  // unit.
   const unit = exprs.constant(unitTicks, BIGINT);
   const multiple = exprs.call('integer -', [rest, exprs.call('integer %', [rest, unit])]);
   return exprs.call('cast', [exprs.call('round', [exprs.call('/', [multiple, unit])])], BIGINT);

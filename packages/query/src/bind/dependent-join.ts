@@ -48,13 +48,19 @@ export function dependentJoin(
 
 /** The rows of an aggregate or a limit, for each outer row. */
 export interface DependentRows {
-  /** Adds their fields to the outer rows. One without inner rows stays, unless an offset skips it. */
+  /**
+   * Adds the subquery's fields to the outer rows. An outer row without inner rows stays, unless an
+   * offset skips it.
+   */
   readonly join: (left: LogicalNode) => LogicalNode;
-  /** Not true for such an outer row; undefined if there is always an inner row. */
+  /** True for the outer rows that have an inner row; undefined if all of them do. */
   readonly isMatched: Expr | undefined;
 }
 
-/** `node` lacks the `condition` on outer columns. Throws TaosError unless it is a plain aggregate or limit. */
+/**
+ * Evaluates `node` for each outer row. `condition`, which uses outer columns, is not yet part of
+ * the node. Throws TaosError unless the node is a plain aggregate or limit.
+ */
 export function dependentRows(
   node: LogicalNode,
   condition: Expr | undefined,

@@ -11,9 +11,10 @@ import { tagScan } from './grouping.ts';
 import type { Subqueries } from './subquery.ts';
 
 /**
- * The rows of an aggregate whose keys are tags, and a row for each other group of the tables that
- * meet the conditions on tags, which may use `subqueries`. It has the aggregate's fields, in the
- * order of the keys, but with the empty groups last, as in TDengine.
+ * Adds the empty groups to an aggregate whose keys are tags. An empty group consists of tables that
+ * meet the conditions on tags, which may use `subqueries`, but have no matching rows. The result
+ * has the aggregate's fields. It is ordered by the keys, but with the empty groups last, as in
+ * TDengine.
  *
  * ```
  * first row of each key ─ sort by keys, isEmpty ─ union ─┬─ aggregate ─ rows
@@ -33,7 +34,7 @@ export function withEmptyGroups(
   const isOfTables = (expr: Expr): boolean => readsOnly(expr, ofTables);
   if (!aggregate.keys.every(({ expr }) => isOfTables(expr))) return aggregate;
 
-  // A field has one origin in a plan, so both inputs of the union get their own.
+  // Only one node of a plan may produce a given field, so each input of the union gets new fields.
   const fields = fieldsOf(aggregate);
   const own = new Map<Expr, Field>(fields.map((one) => [one, newField(one.name, one)]));
   const keys = aggregate.keys.map(({ field }) => field);

@@ -269,7 +269,8 @@ function bindArithmetic(expression: Binary, site: Site): Expr {
   const b = { value: bindExpression(right, site), written: right };
   const ofDates = dateArithmetic(op, a, b, site);
   if (ofDates !== undefined) return ofDates;
-  // `(a::date - b::date) * 1d` says its unit itself.
+  // A product such as `(a::date - b::date) * 1d` states its own unit, so its days are not
+  // converted.
   const operands =
     op === '*' ? [a.value, b.value] : [besideTicks(a, b, site), besideTicks(b, a, site)];
   // Beside a time or a duration, a string is hardly meant as a number; nor is a column's name.

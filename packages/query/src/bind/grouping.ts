@@ -205,7 +205,10 @@ export function finishAggregation(
   return withLookBack(grouped, lookBack, exprs);
 }
 
-/** The calls, in their forms for overlapping windows if the windows and the dialect are such. */
+/**
+ * Replaces the calls with their `sliding` forms, if the windows overlap and the dialect links such
+ * windows.
+ */
 function overSlidingWindows(
   { calls, window }: AggregateNode,
   { dialect }: BindContext,

@@ -134,7 +134,7 @@ function expand(
   ];
 }
 
-/** A column that is selected by its former name keeps that. */
+/** A column's name in the result. If it is selected by its former name, it keeps that name. */
 function nameAsWritten({ name, formerName }: ScopeColumn, reference: Expression): string {
   if (formerName === undefined || reference.kind !== 'column') return name;
   return reference.name.toLowerCase() === formerName.toLowerCase() ? formerName : name;
@@ -251,7 +251,7 @@ export const NAME_BYTES_MAX = 64;
 /** The most UTF-8 bytes per UTF-16 code unit. */
 const UNIT_BYTES_MAX = 3;
 
-/** The name, cut so that it fits a column's with `spareBytes` more. */
+/** Cuts a name so that it fits the limit of a column's name, with `spareBytes` left over. */
 export function shortened(name: string, spareBytes = 0): string {
   let end = NAME_BYTES_MAX - spareBytes;
   if (name.length * UNIT_BYTES_MAX <= end) return name;

@@ -49,7 +49,7 @@ export function usingColumns(
   });
 }
 
-/** Throws TaosError. */
+/** Binds the `using` and `on` of a join, with the subqueries in them. Throws TaosError. */
 export function bindJoinCondition(
   left: Relation,
   right: Relation,
@@ -66,7 +66,10 @@ export function bindJoinCondition(
   return { left: sides.left, right: sides.right, conditions };
 }
 
-/** Equalities, except that the time of an asof join means "at or before". */
+/**
+ * The conditions of `using`. They are equalities, except that the time of an asof join means "at or
+ * before".
+ */
 function usingConditions(
   { mode, side }: JoinClause,
   using: readonly UsingColumn[],
@@ -111,7 +114,10 @@ class Sides {
   }
 }
 
-/** The value of a subquery that depends on both sides, from its known rows. Throws TaosError. */
+/**
+ * The value of a subquery that depends on both sides, and so can be joined to neither. It is made
+ * from the rows that the subquery gave during planning. Throws TaosError if those are not known.
+ */
 function valueWithoutJoin(subquery: Subquery | InSubquery, joinedValue: Expr, site: Site): Expr {
   const { exprs, subqueryValues } = site.context;
   // A plan that only describes its result needs just the type.

@@ -71,7 +71,7 @@ class JoinTree {
     const { from } = this.#select;
     const context = this.#context;
     let left: Relation = this.#sources[first] ?? this.#lateral(first, new Scope([]));
-    /** The names since the last comma, if there is one. They come first for `using`. */
+    /** The scope of the items since the last comma, if there is one. `using` looks there first. */
     let sinceComma: Scope | undefined;
     for (let at = first + 1; at <= last;) {
       const written = from[at]!.join;
@@ -146,7 +146,7 @@ function ownJoinsEnd(
     clauses.push(next);
   if (!clauses.some(({ side }) => side === 'right' || side === 'full')) return first;
   const own = sources.slice(first, first + 1 + clauses.length);
-  // It may use the tables before the comma, so neither order is right.
+  // A lateral subquery may use the tables before the comma, so neither order of the joins is right.
   if (own.includes(undefined))
     throw invalidOperation(
       'invalid expression',

@@ -25,8 +25,9 @@ export function isPerRow({ onlyRow, afterJoin, isDependent }: BoundQuery): boole
 }
 
 /**
- * States `order by ts desc limit 1` of whole tables as `distinct on` does, by sorting by the keys
- * first. The vnodes then answer from their latest values. Any other subquery is returned as it is.
+ * Rewrites `order by ts desc limit 1` per key into the form that `distinct on` has, which sorts by
+ * the keys first. The vnodes then answer from their latest values. This applies only if the keys
+ * and conditions are constant within each table; any other subquery is returned as it is.
  */
 export function withLatestValues(query: BoundQuery): BoundQuery {
   const { node } = query;
@@ -59,7 +60,8 @@ export function joinPerRow(
   const rows =
     isLeft || isMatched === undefined ? join(left) : filtered(join(left), [isMatched], exprs);
   const ofLeft = new Set<Expr>(fieldsOf(left));
-  // The join has made the subquery's own fields NULL, and only a plain field remains a time.
+  // Without a match, a left join has already set the subquery's plain fields to NULL. They are not
+  // wrapped in a `case`, because only a plain field still counts as a time column.
   const isPadded = (expr: Expr): boolean =>
     query.onlyRow === undefined && expr.kind === 'field' && !ofLeft.has(expr);
   const valueOf = (expr: Expr): Expr =>
@@ -72,7 +74,8 @@ export function joinPerRow(
       ...outputs.map(({ field, expr }) => ({ field, expr: valueOf(expr) })),
     ],
   };
-  // The rows are joined already, so the condition's subqueries find all columns on one side.
+  // The rows are joined already, so bind the condition with all columns on the right side and an
+  // empty left side. Its subqueries then find every column on one side.
   const noRows: LogicalNode = { kind: 'values', fields: [], rows: [] };
   const bound = bindJoinCondition({ node: noRows, scope }, { node, scope }, written, context);
   const conditions = bound.conditions.filter((one) => one !== exprs.boolean(true));
@@ -102,7 +105,7 @@ function rowsOf(query: BoundQuery, isLeft: boolean, exprs: Exprs): RowsOfLateral
   if (node.kind !== 'project') throw unsupportedCorrelation();
   const { input, outputs } = node;
   const limit = input.kind === 'limit' ? input : undefined;
-  // The row of NULLs that stands for no match would be skipped like any other.
+  // The offset or limit would also drop the row of NULLs that a left row without matches gets.
   if (isLeft && limit !== undefined && (limit.rows.offset > 0 || limit.rows.limit === 0))
     throw invalidOperation(
       'invalid expression',

@@ -8,7 +8,10 @@ import { fieldsReadIn } from '../logical/properties.ts';
 import { BOOL } from '../scalar/value-types.ts';
 import type { BoundQuery } from './context.ts';
 
-/** The query without the values of its columns, which become its `afterJoin`. Throws TaosError. */
+/**
+ * Moves the computation of a query's columns out of its plan and into `afterJoin`. Throws TaosError
+ * if the plan needs an outer column earlier.
+ */
 export function withValuesAfterJoin(
   query: BoundQuery,
   outerFields: ReadonlySet<Field>,
@@ -23,7 +26,7 @@ export function withValuesAfterJoin(
       'invalid expression',
       `a subquery cannot order, group or aggregate its rows by the outer column ${early.name}`,
     );
-  // These are evaluated over the joined rows anyway.
+  // Such a query's columns are evaluated over the joined rows anyway.
   if (node.kind !== 'project' || query.isDependent) return query;
 
   const values = node.outputs.slice(0, columns.length);

@@ -19,7 +19,9 @@ const CONTEXT_BYTES = 8;
 
 export interface ColumnName {
   readonly name: string;
-  /** Set if the name is cut: the one with its end cut off. */
+  /**
+   * Set if the name is cut: the name that release 0.6.0 gave the column, by cutting off the end.
+   */
   readonly formerName: string | undefined;
 }
 
@@ -49,7 +51,7 @@ export function pivotNames({ keys, headings, aggregates }: NameParts): ColumnNam
   const cut = [...cutApart(keys, NAME_BYTES_MAX), ...cutCells(headings, aggregates)];
   return formerNames.map((formerName, at) => {
     if (isWhole[at]!) return { name: formerName, formerName: undefined };
-    // The former names stay taken, so that none comes to mean another column.
+    // The former names stay reserved, so that no new name equals another column's former name.
     const name = unique.add((spareBytes) => withoutMiddle(cut[at]!, NAME_BYTES_MAX - spareBytes));
     return { name, formerName };
   });
@@ -68,7 +70,10 @@ function cutCells(headings: NameParts['headings'], aggregates: NameParts['aggreg
   return cutApart(wholes, room).flatMap((heading) => suffixes.map((suffix) => heading + suffix));
 }
 
-/** Cuts the names that exceed `room` bytes. If their middles tell them apart, what they all share goes first. */
+/**
+ * Cuts the names that exceed `room` bytes, normally by dropping their middles. If that would make
+ * two of them equal, the start and the end that all long names share are dropped first.
+ */
 function cutApart(names: readonly string[], room: number): string[] {
   const isLong = (name: string): boolean => Buffer.byteLength(name) > room;
   const long = [...new Set(names.filter(isLong))];
@@ -122,7 +127,9 @@ class UniqueNames {
   /** By a name in lower case: the last number that was added to it. */
   readonly #taken = new Map<string, number>();
 
-  /** `fitted` gives the name, cut so that it leaves so many bytes. */
+  /**
+   * Returns a unique name. `fitted` gives the wanted name, cut to leave `spareBytes` for a suffix.
+   */
   add(fitted: (spareBytes: number) => string): string {
     let name = fitted(0);
     const base = name.toLowerCase();
@@ -138,7 +145,7 @@ class UniqueNames {
   }
 }
 
-/** The warning of a select whose result has such columns. */
+/** The warning for a select whose result has columns with cut names; undefined if it has none. */
 export function cutNamesWarning(columns: readonly Partial<ColumnName>[]): string | undefined {
   const cut = columns.find(({ formerName }) => formerName !== undefined);
   if (cut === undefined) return undefined;

@@ -19,7 +19,7 @@ import { pivotNames } from './pivot-names.ts';
 import type { FormerlyNamed, Scope, ScopeColumn } from './scope.ts';
 import { both, definitionOf, hasAggregate, mentionsColumns, nullTest } from './syntax.ts';
 
-/** No select has more items. */
+/** This is the greatest number of items in any select. */
 export const MAX_PIVOT_COLUMNS = 4096;
 /** The work of copying a syntax node; see `countWork`. */
 const NODE_UNITS = 50;
@@ -31,7 +31,7 @@ interface Heading {
   readonly condition: Expression;
 }
 
-/** `scope` is that of the pivot's source. Throws TaosError. */
+/** Restates a pivot as a plain select. `scope` is that of the pivot's source. Throws TaosError. */
 export function selectOfPivot(
   branch: SelectBranch,
   pivot: PivotClause,

@@ -12,7 +12,9 @@ import type { Expr } from '../logical/expr.ts';
 import type { Source } from '../logical/nodes.ts';
 import type { PlanTable } from '../types/metadata.ts';
 
-/** A pivot's column whose name is cut has a second one, which also finds it; see `pivot-names.ts`. */
+/**
+ * A pivot's column whose name is cut can also be found by its former name; see `pivot-names.ts`.
+ */
 export interface FormerlyNamed {
   readonly formerName?: string | undefined;
 }
@@ -63,7 +65,10 @@ export class Scope {
   readonly table: PlanTable | undefined;
   /** Of a subquery: the names of the enclosing select, which `find` and `resolve` do not search. */
   outer: Scope | undefined;
-  /** Those of all enclosing selects, for the error about a name that is out of reach. */
+  /**
+   * The scopes of all enclosing selects. They only serve to explain why an outer name cannot be
+   * used.
+   */
   enclosing: readonly Scope[] = [];
   /**
    * The columns that `join … using` has merged. They hide the members' columns of the same name,

@@ -191,7 +191,8 @@ export class SelectBinder {
   }
 
   #outerColumn(reference: ColumnReference): Expr | undefined {
-    // In `delete … where id in (select id from t)`, a name that `t` lacks would match every row.
+    // Require a qualifier. Otherwise, in `delete … where id in (select id from t)`, an `id` that
+    // `t` lacks would mean the outer column, and match every row.
     if (reference.table === undefined && this.#scope.members.length > 0) return undefined;
     const column = this.#scope.outer?.find(reference);
     if (column === undefined) return undefined;

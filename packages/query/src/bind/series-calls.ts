@@ -5,7 +5,10 @@ import type { AggregateCall, AggregateNode } from '../logical/nodes.ts';
 import { withSeriesInGroups } from '../logical/series.ts';
 import { DOUBLE } from '../scalar/value-types.ts';
 
-/** Gives each call such as `rate` its form that tells series apart, if a group may have several. */
+/**
+ * If a group may have several series, replaces each call such as `rate` with its form that keeps
+ * series apart (`bySeries`).
+ */
 export function withCallsBySeries(node: AggregateNode, exprs: Exprs): AggregateNode {
   const keys = node.keys.map(({ expr }) => expr);
   const calls: AggregateCall[] = [];
@@ -27,7 +30,7 @@ export function withCallsBySeries(node: AggregateNode, exprs: Exprs): AggregateN
 
 /** The input of `functions/rate-by-series.ts`. */
 function packed(value: Expr, series: readonly Expr[], exprs: Exprs): Expr {
-  // Narrower numbers are doubles in their vectors already.
+  // Only 64-bit integers need a cast: narrower numbers are doubles in their vectors already.
   const isWide = value.type === SqlType.BIGINT || value.type === SqlType.UBIGINT;
   const double = isWide ? exprs.call('cast', [value], DOUBLE) : value;
   const ascendingKeys = series.flatMap((key) => [key, exprs.boolean(false)]);

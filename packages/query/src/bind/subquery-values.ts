@@ -81,8 +81,9 @@ export class SubqueryValues {
   }
 
   /**
-   * An equivalent of `mark`, the result of `in` as a join, that also states the range of the operand.
-   * So the subquery bounds the time range, as its list would. Undefined if its ends are not known.
+   * Rewrites `mark`, the result of an `in` that runs as a join, as `operand >= least and operand <=
+   * greatest and mark`. The subquery then bounds the time range, as a list of its values would.
+   * Undefined if its least and greatest value are not known.
    */
   withEnds(
     { select }: Subquery | InSubquery,
@@ -94,7 +95,7 @@ export class SubqueryValues {
     if (ends === undefined) return undefined;
     const field = newField('subquery', ends.type);
     const [left, right] = operands(field);
-    // Other values may be equal in one order, and differ in another.
+    // Only for numbers and times: other values may be equal in one order, and differ in another.
     if (isVolatile(left) || ![left, right].every((one) => isNumber(one) || isTime(one)))
       return undefined;
     const compared = (op: string, value: TagValue): Expr => {
@@ -102,7 +103,8 @@ export class SubqueryValues {
       return exprs.call(op, [left, inline(right)]);
     };
     const found = exprs.and([compared('>=', ends.least), compared('<=', ends.greatest), mark])!;
-    // Beside a NULL, a value that is not found gives NULL.
+    // If the subquery has a NULL, `in` gives NULL instead of false for a value that it does not
+    // find.
     return ends.hasNull ? exprs.or([found, exprs.constant(null, BOOL)]) : found;
   }
 

@@ -21,7 +21,7 @@ export interface BoundSubquery {
   readonly value: Expr;
   /** Adds the fields of the value to the rows; undefined if the value needs none. */
   readonly join: ((rows: LogicalNode) => LogicalNode) | undefined;
-  /** The conditions and tests by which it depends on the rows. */
+  /** The conditions and tests that relate the subquery to the outer rows. */
   readonly ties: readonly Expr[];
 }
 
@@ -71,7 +71,10 @@ export class Subqueries {
     return (input) => subqueries.reduce((rows, { join }) => join?.(rows) ?? rows, input);
   }
 
-  /** Joins `narrow`, which has only some fields of `input`, to the subqueries that need no others. */
+  /**
+   * Joins to `narrow`, which has only some of the fields of `input`, those subqueries that need
+   * none of the missing fields.
+   */
   joinedTo(narrow: LogicalNode, input: LogicalNode): LogicalNode {
     let [some, all] = [narrow, input];
     for (const { join, ties } of this.#bound.values()) {
@@ -85,7 +88,7 @@ export class Subqueries {
   }
 }
 
-/** Throws TaosError. */
+/** Binds a subquery in an expression, as a constant or as a join. Throws TaosError. */
 export function bindSubquery(
   expression: Subquery | InSubquery,
   site: Site,
@@ -113,7 +116,8 @@ export function bindSubquery(
       : undefined;
   const isAlone = condition === undefined && query.afterJoin === undefined;
   const right = isAlone ? decidingRows(expression, query, exprs) : query.node;
-  // Where NULL counts as false, the fields of a row value can be keys of the join.
+  // As a conjunct of `where`, a NULL result counts as false. So the comparisons of a row value, as
+  // in `(a, b) in (select …)`, can become keys of the join.
   const hasKeys =
     expression.kind === 'inSubquery' &&
     fieldsOfRow(expression.operand) !== undefined &&

@@ -1,6 +1,8 @@
 /**
- * Tells dates and durations from other times and numbers. Their types do not, and equal values are one
- * `Expr`, although `today() - 1` counts ticks and `current_date - 1` days. So it goes by what is written.
+ * Tells dates and durations from other times and numbers. Their types do not show the difference,
+ * and neither does the bound expression: `today()` and `current_date` are one `Expr`, although
+ * `today() - 1` subtracts a tick and `current_date - 1` a day. So this module looks at the syntax
+ * tree.
  */
 import { SqlType, countWork } from '@tdnode/common';
 import {
@@ -22,20 +24,23 @@ const words = (list: string): ReadonlySet<string> => new Set(list.split(' '));
 const TIME_NAMES = words('current_timestamp _wstart _wend _qstart _qend _irowts');
 const DURATION_NAMES = words('_wduration _qduration');
 const TIME_FUNCTIONS = words('now today date_trunc timetruncate time_bucket date_bin to_timestamp');
-/** They return a value of their first argument, or one like it. */
+/** Functions whose result has the same kind as their first argument. */
 const LIKE_FIRST = words(
   'min max first last last_row mode any_value lag lead first_value last_value nth_value nullif sum avg median percentile abs round floor ceil',
 );
-/** They return one of their arguments. */
+/** Functions that return one of their arguments. */
 const LIKE_ALL = words('coalesce ifnull nvl greatest least');
 const CONDITIONALS = words('if iif nvl2');
-/** Of a time, they return a number of ticks. */
+/** Functions that return a number of ticks if their argument is a time. */
 const DIFFERENCES = words('spread diff');
 
 /** Over 2,700 years. Nobody means a greater number as days. */
 const MAX_DAYS = 1_000_000;
 
-/** Whether a constant beside a date counts ticks, as in `current_date - 86400000`. Earlier releases read every number so. */
+/**
+ * Whether a constant that is added to or subtracted from a date counts ticks instead of days, as in
+ * `current_date - 86400000`. Earlier releases read every such number as ticks.
+ */
 export function isTickCount(constant: number | undefined): boolean {
   return constant !== undefined && Math.abs(constant) > MAX_DAYS;
 }
@@ -55,7 +60,7 @@ function meaningOfBound(value: Expr): TimeMeaning | undefined {
   return value.kind === 'call' && value.name === 'date' ? 'date' : undefined;
 }
 
-/** Inside a subquery there is no scope. */
+/** `scope` is undefined inside a subquery, whose columns cannot be resolved here. */
 function kindOf(expression: Expression, scope: Scope | undefined): Kind {
   countWork(1);
   switch (expression.kind) {
@@ -107,7 +112,10 @@ function kindOfCast({ type, operand }: Cast, scope: Scope | undefined): Kind {
   return isPoint(kind) ? undefined : kind;
 }
 
-/** The binder asks at each level of a sum, which would otherwise take the square of its length. */
+/**
+ * `kindOfBinary` with a cache. The binder asks at each level of a long sum, which would otherwise
+ * take quadratic time.
+ */
 function rememberedKind(expression: Binary, scope: Scope): Kind {
   const known = knownKinds.get(scope) ?? new Map<Binary, Kind>();
   knownKinds.set(scope, known);

@@ -1,6 +1,7 @@
 /**
- * Which right rows a condition on two times allows. The condition may call any function, so it is
- * evaluated: for one left time, and for right times at doubling distances on both sides of it.
+ * Finds out which right rows a join's condition on two times allows. The condition may call any
+ * function, so it is probed by evaluation: for one fixed left time, and for right times at doubling
+ * distances on both sides of it.
  */
 import { MS_PER_DAY, ticksPerSecond } from '@tdnode/common';
 import { isJunction, type Call, type Expr, type Exprs } from '../logical/expr.ts';
@@ -13,12 +14,13 @@ export interface Times {
 }
 
 /**
- * Only earlier rows, only later ones, only those of the same time, or all up to some age.
- * `unknown` stands for all else.
+ * The right rows that a condition allows: only earlier ones, only later ones, only those of the
+ * same time, or (`age`) all later ones and the earlier ones up to some age. `unknown` stands for
+ * all else.
  */
 export type Reach = 'earlier' | 'later' | 'same' | 'age' | 'unknown';
 
-/** The left time. No unit of the calendar begins near it. */
+/** The left time of all probes. No unit of the calendar begins near it. */
 const SAMPLE_MS = Date.UTC(2005, 6, 20, 21, 43, 52, 437);
 const MAX_DISTANCE_MS = 30 * 365 * MS_PER_DAY;
 
@@ -31,7 +33,8 @@ export function reachOf(condition: Expr, times: Times, exprs: Exprs): Reach {
   const hasLater = !probe.excludes(condition, Side.later);
   if (hasEarlier && hasLater) return probe.allowsAllLater(condition) ? 'age' : 'unknown';
   if (hasEarlier || hasLater) return hasEarlier ? 'earlier' : 'later';
-  // An inequality that no probe has met says nothing about the direction.
+  // No probe meets the condition. For an equality that means the same time, but for an inequality
+  // it says nothing about the direction.
   return condition.kind === 'call' && condition.name === '=' ? 'same' : 'unknown';
 }
 
@@ -56,7 +59,7 @@ class Probe {
     const isExcluding = (part: Expr): boolean => this.excludes(part, side);
     if (isJunction('and', condition)) return condition.args.some(isExcluding);
     if (isJunction('or', condition)) return condition.args.every(isExcluding);
-    // An equality holds for so few times that the distances would miss them.
+    // An equality holds for so few times that the probes would miss them, so probe `<=` and `>=`.
     if (condition.name === '=')
       return ['<=', '>='].some((op) => isExcluding(this.#exprs.call(op, condition.args)));
     return this.#isAlways('false', condition, side);
@@ -68,8 +71,9 @@ class Probe {
   }
 
   /**
-   * Whether an inequality has this result all over one side. Times do not count if it cannot tell them
-   * from the left one, as a comparison of whole seconds cannot within that second.
+   * Whether an inequality has the wanted result for every probe on one side. For `false`, a probe
+   * is ignored if it gives the operands the same values as the left time does, as happens within
+   * one second in a comparison of whole seconds.
    */
   #isAlways(wanted: 'true' | 'false', condition: Expr, side: Side): boolean {
     const inequality = this.#inequalityOf(condition);
@@ -78,7 +82,7 @@ class Probe {
     return this.#distances.every((distance) => {
       const valueOf = this.#withRightTime(this.#sample + side * distance);
       const result = valueOf(inequality);
-      // It reads other columns, or fails.
+      // The inequality reads other columns, or its evaluation fails.
       if (result.kind !== 'constant') return false;
       if ((result.value === 1) === (wanted === 'true')) return true;
       const isSameTime = inequality.args.every((arg, i) => valueOf(arg) === atLeftTime[i]);

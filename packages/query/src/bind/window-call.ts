@@ -202,7 +202,11 @@ function bindFunction(call: Call, lastKey: Expr | undefined, site: Site): Window
   return callOf(bound);
 }
 
-/** Within a frame, an aggregate gets positions in place of times, so `first_time` needs the time as its value. */
+/**
+ * Restates `first_time(x)` as `first` of the time of the rows in which `x` is not NULL, and
+ * `last_time` likewise. Within a frame, an aggregate gets positions in place of times, so the time
+ * must be its value.
+ */
 function withTimeAsValue(call: Call): Call {
   const selector = findFunction(call.name)?.timeOf;
   if (selector === undefined) return call;

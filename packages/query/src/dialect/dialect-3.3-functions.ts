@@ -1,4 +1,4 @@
-/** The functions that dialect 3.3 adds, or whose results it prints otherwise. */
+/** The functions that dialect 3.3 adds, or whose results it prints differently from dialect 3. */
 import {
   invalidOperation,
   isTextType,
@@ -17,10 +17,13 @@ import { definitionOf } from '../bind/syntax.ts';
 import { findFunction } from '../functions/table.ts';
 import type { Expr } from '../logical/expr.ts';
 
-/** The release whose results were recorded. */
+/** The TDengine release whose recorded results this dialect reproduces. */
 const RECORDED_VERSION = '3.3.6.0';
 
-/** A call whose arguments are percentiles. No name in SQL text has a space. */
+/**
+ * An internal function that prints its arguments, which are percentiles, as a list. The space keeps
+ * its name apart from every name in SQL text.
+ */
 const PERCENTILE_LIST = 'percentile list';
 /** Six decimals, after up to 30 digits. */
 const LISTED_NUMBER = `FM${'9'.repeat(29)}0.000000`;
@@ -38,14 +41,15 @@ const NULL_FORMS: ReadonlyMap<string, string> = new Map([
 /** Binds the call of an aggregate. */
 export function bindRecordedAggregate(call: Call, site: Site): BoundCall {
   const bound = bindPlainCall(call, site);
-  // A row that `filter` rejects must not count as one of NULL.
+  // With `filter`, keep the plain form: a rejected row must not count as a row whose value is NULL.
   const form = call.filter === undefined ? NULL_FORMS.get(bound.definition.name) : undefined;
   return form === undefined ? bound : { ...bound, definition: findFunction(form)! };
 }
 
 /**
- * `irate` of no values is 0, and `percentile` of several ranks is a list. `last(*)` ignores an alias,
- * and the tags of joined tables.
+ * Rewrites a select's aggregates to behave as in TDengine 3.3. `irate` of no values is 0, and
+ * `percentile` of several ranks is a list. `last(*)` ignores an alias, and the tags of joined
+ * tables.
  */
 export function withRecordedAggregates(select: SelectBranch, scope: Scope): SelectBranch {
   const isOfTables = select.from.length > 1 && select.from.every(({ kind }) => kind === 'table');
@@ -93,7 +97,7 @@ function restated(part: Expression): Expression {
   return { kind: 'call', name: PERCENTILE_LIST, args, start, end };
 }
 
-/** Undefined for any expression that means what it does in dialect 3. */
+/** Binds the scalar functions that differ from dialect 3. Undefined for any other expression. */
 export function bindRecordedCall(call: Expression, site: Site): Expr | undefined {
   if (call.kind !== 'call' || call.over !== undefined) return undefined;
   const { context } = site;
@@ -128,7 +132,10 @@ function bindMd5({ args }: Call, site: Site): Expr {
   return site.context.exprs.call('pg md5', [text], { type: SqlType.BINARY, bytes: MD5_BYTES });
 }
 
-/** The function prints an offset as `+0800`, and TDengine as it was written. */
+/**
+ * Our `to_iso8601` prints an offset as `+0800`, but TDengine prints it as the argument has it. So
+ * the offset is replaced in the result.
+ */
 function bindIso8601(call: Call, site: Site): Expr | undefined {
   const zone = call.args[1];
   if (zone?.kind !== 'string') return undefined;
@@ -141,7 +148,7 @@ function bindIso8601(call: Call, site: Site): Expr | undefined {
   return context.exprs.call('replace', args, printed);
 }
 
-/** `[1.900000, 2.800000]` */
+/** Prints the arguments as a list, such as `[1.900000, 2.800000]`. */
 function bindNumberList({ args }: Call, site: Site): Expr {
   const { context } = site;
   const { exprs } = context;

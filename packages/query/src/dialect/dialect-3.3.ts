@@ -41,13 +41,16 @@ const recorded: Dialect = {
 export const dialect33: Dialect = {
   ...recorded,
   inCorrections: {
-    // A change must not round a BIGINT, or take `id = 'abc'` for `id = 0`.
+    // An `update` or `delete` must not round a BIGINT, or treat `id = 'abc'` as `id = 0`.
     rows: { ...recorded, hasExactIntegers: true, isLenient: false },
     values: dialect3,
   },
 };
 
-/** A pseudo column has its own name without a qualifier, and a string keeps its quotes. */
+/**
+ * Names a result column as TDengine 3.3 does: a pseudo column without its qualifier, and a string
+ * with its quotes.
+ */
 function withRecordedName(item: ExplicitItem, scope: Scope): ExplicitItem {
   const { expression, alias } = item;
   if (alias !== undefined) return item;
@@ -58,7 +61,10 @@ function withRecordedName(item: ExplicitItem, scope: Scope): ExplicitItem {
   return isPseudo ? { ...item, name: expression.name } : item;
 }
 
-/** `order by` merges the groups into one slice, which `slimit` keeps or skips as a whole. */
+/**
+ * In TDengine 3.3, `order by` merges all groups into one. So `slimit` keeps or skips the whole
+ * result.
+ */
 function withOneSlice(select: ExplicitSelect): ExplicitSelect {
   const { slimit, orderBy, partitionBy, groupBy, limit } = select;
   if (slimit === undefined || orderBy.length === 0) return select;
@@ -71,13 +77,17 @@ function withOneSlice(select: ExplicitSelect): ExplicitSelect {
 /** Without `order by`, `limit` also counts the rows of each group of a `group by`. */
 function withGroupLimits(select: ExplicitSelect, scope: Scope): ExplicitSelect {
   const { partitionBy, groupBy, range, slimit } = select;
-  // With `interp`, `limit` counts the points of all partitions, unless `slimit` counts these.
+  // With `interp`, `limit` counts the points of all partitions together, unless there is an
+  // `slimit`.
   if (range !== undefined && slimit === undefined) return select;
   if (partitionBy.length > 0) return withLimits(select, partitionBy, scope);
   return { ...withLimits({ ...select, partitionBy: groupBy }, groupBy, scope), partitionBy };
 }
 
-/** `distinct` or `group by` of `tbname` and tags lists all tables, unless it needs their rows. */
+/**
+ * Whether a select lists all tables, even empty ones. That is so for a `distinct` or `group by`
+ * that includes `tbname`, if the select reads only tags and has no aggregate or window.
+ */
 function listsTables(select: ExplicitSelect, scope: Scope): boolean {
   const { distinct, items, groupBy, partitionBy, where, having, qualify, window } = select;
   if (!scope.isSupertable || window !== undefined || callsOf(select).length > 0) return false;
@@ -93,8 +103,9 @@ function listsTables(select: ExplicitSelect, scope: Scope): boolean {
 }
 
 /**
- * With a count, every table has a group. Otherwise an empty input has no row, and neither has a
- * group in which `first` or `last` finds nothing, unless the result names that group or window.
+ * Applies TDengine 3.3's rules for groups without rows. If the select has a count, every table has
+ * a group. Otherwise an empty input gives no row. Neither does a group in which `first` or `last`
+ * finds nothing, unless the select list names that group or window.
  */
 function withEmptyRules(select: ExplicitSelect, scope: Scope): ExplicitSelect {
   const { groupBy, partitionBy, window, range, items, tagsOnly } = select;

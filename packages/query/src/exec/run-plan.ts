@@ -153,7 +153,10 @@ async function* listed(batches: Iterable<Batch>): AsyncGenerator<Batch> {
   yield* batches;
 }
 
-/** A system table may have millions of rows, and no input for which its plan would wait. */
+/**
+ * Pauses between the batches of literal rows. A system table may have millions, and its plan has no
+ * input to wait for, so it would otherwise block the thread.
+ */
 async function* withPauses(batches: Iterable<Batch>, host: RunningHost): AsyncGenerator<Batch> {
   let isFirst = true;
   for (const batch of batches) {

@@ -30,13 +30,13 @@ export interface RowSlots {
 }
 
 /**
- * Two parts of the rows of an overlapping window. The heads of all windows hold each row once, and
- * so do the tails.
+ * Marks a head and a tail in the rows of one of several overlapping windows. Each row is in the
+ * head of exactly one window (the last that has it), and in the tail of exactly one (the first).
  */
 export interface WindowEnds {
-  /** The rows before this one are in no later window. */
+  /** The end of the head: the rows before this one are in no later window. */
   readonly headTo: number;
-  /** The rows from this one on are in no earlier window. */
+  /** The start of the tail: the rows from this one on are in no earlier window. */
   readonly tailFrom: number;
 }
 
@@ -73,8 +73,8 @@ export interface Aggregator {
    */
   addRows?(input: Vector, rows: RowSlots): boolean;
   /**
-   * For functions that gain from handling each distinct value once: takes the place of the other
-   * ways to add rows if the block has the input as a dictionary.
+   * Replaces the other `add` methods if the block has the input as a dictionary. For functions that
+   * gain from handling each distinct value only once.
    */
   addCoded?(input: CodedColumn, rows: RowSlots): void;
   /**
@@ -82,7 +82,7 @@ export interface Aggregator {
    * enough.
    */
   addSum?(slot: number, sum: number, rows: number): void;
-  /** For functions that `linkOverlapping`: follows `add` of the same range. */
+  /** For functions that have `linkOverlapping`: called after `add`, with the same range. */
   addEnds?(slot: number, input: Vector, range: RowRange, ends: WindowEnds): void;
   /** For functions of spans: adds a value that held for `ticks`. */
   addSpan?(slot: number, value: number, ticks: number): void;
@@ -127,7 +127,7 @@ export interface Aggregator {
    * with the group's slots in time order and the bounds `[start, end)` of their windows.
    */
   link?(slots: readonly number[], bounds: SlotBounds): void;
-  /** The same for windows that overlap, for which `link` is not called. */
+  /** Called instead of `link` if the windows overlap. */
   linkOverlapping?(slots: readonly number[], bounds: SlotBounds): void;
   /** Called at the coordinator after the last merge. State that only merging needs may be freed. */
   settle?(): void;
@@ -135,7 +135,10 @@ export interface Aggregator {
   heldBytes?(): number;
   /** The `heldBytes` at which a fragment sends its states, if that is not `MAX_HELD_BYTES`. */
   maxHeldBytes?(): number;
-  /** Frees those values at once. Neither the aggregator nor its `partial` may be used afterwards. */
+  /**
+   * Frees the retained values at once. Neither the aggregator nor the vectors from its `partial`
+   * may be used afterwards.
+   */
   free?(): void;
 }
 
@@ -206,19 +209,33 @@ export type Split =
 export interface StateRecipe {
   /** The functions whose results it needs, over the same column. */
   readonly needs: readonly string[];
-  /** More results that a rollup of it stores. Dumps rely on their order. */
+  /**
+   * Further functions whose results a rollup of this function stores. Dumps rely on their order.
+   */
   readonly extras?: readonly string[];
-  /** A rollup of any other function takes only columns of numbers. */
+  /** Without this flag, a rollup of the function accepts only numeric columns. */
   readonly takesAnyType?: true;
-  /** The feature level from which `create tsma` may name it, if later than that of rollups. */
+  /**
+   * The feature level from which `create tsma` may name the function, if that is later than the
+   * level that introduced rollups.
+   */
   readonly level?: number;
-  /** Converts those results, in that order. The count of a sum may follow them. */
+  /**
+   * Converts the stored results of `needs`, in that order, to a partial state. For `sum`, the
+   * stored count may follow them.
+   */
   readonly partialOf: (stored: readonly Vector[], rows: number, call: FunctionCall) => Vector[];
-  /** The one of `needs` that is a multiple of ticks, and so depends on the database's precision. */
+  /**
+   * The entry of `needs` whose stored value scales with the number of ticks, and so depends on the
+   * database's precision.
+   */
   readonly inTicks?: string;
   /** Whether a row of those results gives the exact state. If not, raw rows are preferred. Default: all do. */
   readonly isExact?: (stored: readonly Vector[], row: number, call: FunctionCall) => boolean;
-  /** The recipe for a rollup that stores another function in place of this one. */
+  /**
+   * A second recipe, for a rollup that lacks `needs` but stores equivalent results. For example,
+   * `avg` can be computed from `sum` and `count`.
+   */
   readonly substitute?: StateRecipe;
 }
 
@@ -240,9 +257,15 @@ export interface FunctionDefinition {
   readonly optional?: number;
   /** Replaces `parameters`: converts all constant arguments to numbers. Throws TaosError. */
   readonly parse?: (texts: readonly (string | number)[]) => readonly number[];
-  /** The type to which a dialect that `widensDifferences` converts the input, or undefined to leave it. */
+  /**
+   * The type to which the input is converted in a dialect with `widensDifferences`. Undefined
+   * leaves the input as it is.
+   */
   readonly widened?: (type: SqlType) => SqlType | undefined;
-  /** The name of its form in a dialect that `linksSlidingWindows`, for windows that overlap. */
+  /**
+   * The name of the function that replaces this one if windows overlap, in a dialect with
+   * `linksSlidingWindows`.
+   */
   readonly sliding?: string | undefined;
   /** It uses the timestamps of its rows, which a subquery may lack. */
   readonly needsTime?: boolean;
@@ -261,15 +284,24 @@ export interface FunctionDefinition {
   /** It takes the steps between a table's consecutive values, or each value with how long it held, instead of rows. */
   readonly consecutive?: 'steps' | 'spans';
   /**
-   * Unless `yes`, it must get all rows of a group in the order of time. Dialect 2 then refuses a
-   * supertable without `partition by`, but accepts `group by tbname` for `by-name`.
+   * Unless this is `yes`, the function must get all rows of a group in time order. Dialect 2 then
+   * refuses a supertable without `partition by`, except that `by-name` also allows
+   * `group by tbname`.
    */
   readonly onSupertables: 'yes' | 'no' | 'by-name';
-  /** The name of its form for groups that may have several series. Every dialect then takes supertables. */
+  /**
+   * The name of the function that replaces this one if a group may have several series. If it is
+   * set, every dialect accepts the function over supertables.
+   */
   readonly bySeries?: string | undefined;
-  /** It knows each row's series, and needs only the rows of each series in the order of time. */
+  /**
+   * The function knows each row's series, so rows need to be in time order only within a series.
+   */
   readonly takesSeries?: true;
-  /** It goes on from a value of one series to that of another, which the select warns of. */
+  /**
+   * The function treats the values of a group's different series as one series, so the select warns
+   * if a group has several.
+   */
   readonly mixesSeries?: true;
   readonly doc: FunctionDoc;
   /**
@@ -282,7 +314,7 @@ export interface FunctionDefinition {
   result(type: SqlType, bytes: number): { readonly type: SqlType; readonly bytes: number };
   /** The number of columns that `partial` returns. */
   readonly partialColumns: number | ((call: FunctionCall) => number);
-  /** Its result is the time of the row that this selector takes. */
+  /** The function returns the time of the row that the named selector chooses. */
   readonly timeOf?: 'first' | 'last';
   create(call: FunctionCall): Aggregator;
   /**

@@ -7,14 +7,17 @@
  * they need no limit and no account of their own.
  */
 
-/** Smaller arrays die young, and come from memory that the allocator has kept. */
+/**
+ * Smaller arrays are not worth reusing: they are collected young, and come from memory that the
+ * allocator has kept.
+ */
 export const MIN_REUSED_BYTES = 64 * 1024;
 /** The most spare buffers of one size. */
 const MAX_SPARES = 32;
 
 /** By size in bytes. */
 const spares = new Map<number, WeakRef<ArrayBuffer>[]>();
-/** The buffers of the arena that is recording. */
+/** The buffers of the arena whose `record` is running, if any. */
 let recorded: WeakRef<ArrayBuffer>[] | undefined;
 
 /** The arrays of one aggregate's slots, which all end with it. */
@@ -57,7 +60,7 @@ function takeSpare(bytes: number): ArrayBuffer | undefined {
   const list = spares.get(bytes) ?? [];
   while (list.length > 0) {
     const buffer = list.pop()!.deref();
-    // Its last owner may also have freed it.
+    // Skip a buffer that has been collected, or that its last owner has freed.
     if (buffer?.byteLength !== bytes) continue;
     new Uint8Array(buffer).fill(0);
     return buffer;

@@ -25,18 +25,22 @@ export function bucketQuantile(fraction: number, buckets: Float64Array): number 
     const bound = buckets[at]!;
     const count = at === 0 ? buckets[COUNT]! : cumulative(below, buckets[at + COUNT]!);
     if (count >= rank) {
-      // The first bucket is taken to begin at 0, which it cannot if it ends there or before.
+      // The first bucket is assumed to begin at 0. If it ends at or below 0, its bound is the
+      // result.
       if (at === 0 && bound <= 0) return bound;
       return lowerBound + (bound - lowerBound) * ((rank - below) / (count - below));
     }
     lowerBound = bound;
     below = count;
   }
-  // Nothing is known about the values in the last bucket but where it begins.
+  // The rank is in the last bucket, whose upper bound is infinite, so return its lower bound.
   return lowerBound;
 }
 
-/** A bucket includes the one before it, even if a scrape has caught them at different moments. */
+/**
+ * A bucket's count, corrected to be no less than that of the bucket before it. A scrape may have
+ * read the two at different moments.
+ */
 function cumulative(before: number, count: number): number {
   const isRounding = count - before < ROUNDING * (Math.abs(count) + Math.abs(before));
   return count < before || isRounding ? before : count;

@@ -120,7 +120,7 @@ export const increase: FunctionDefinition = {
 export const tolerantIncrease: FunctionDefinition = {
   ...increase,
   name: 'increase with tolerance',
-  // The stored growth takes every step back for a reset.
+  // Rollups cannot serve this form: their stored growth counts every decrease as a reset.
   stored: undefined,
 };
 

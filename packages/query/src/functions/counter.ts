@@ -6,7 +6,10 @@ import { difference } from './cells.ts';
 /** A value of a counter. */
 export type Reading = number | bigint;
 
-/** For stretches of a counter: the growth within each, and its first and last reading. All are NULL without one. */
+/**
+ * The state of a counter over a stretch of time: its growth, and its first and last reading with
+ * their times. All are NULL for a stretch without readings.
+ */
 export type CounterState = [
   growths: F64Vector,
   firsts: Vector,
@@ -76,7 +79,8 @@ export class Counter {
   }
 
   #isTolerated(distance: number, reading: Reading): boolean {
-    // The rounding error of an infinite reading would excuse any step.
+    // The allowance for rounding grows with the reading, so an infinite one would tolerate any
+    // step.
     if (distance === Infinity) return false;
     return distance <= this.#tolerance + Math.abs(Number(reading)) * this.#epsilon;
   }

@@ -155,7 +155,8 @@ class Moments implements Aggregator {
     const share = count / (before + count);
     const meanX = state[MEAN_X]![slot]!;
     const meanY = state[MEAN_Y]![slot]!;
-    // An infinity has no deviation, wherever it is among the rows.
+    // An infinity has no deviation from the mean. NaN makes the result the same wherever it is
+    // among the rows.
     const dx = Number.isFinite(x) ? x - meanX : NaN;
     const dy = Number.isFinite(y) ? y - meanY : NaN;
     state[COUNT]![slot] = before + count;

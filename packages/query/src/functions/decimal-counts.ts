@@ -1,6 +1,6 @@
 import { COUNTERS_PER_VALUE, MAX_COUNTERS } from '../tuning/thresholds.ts';
 
-/** The values from which the decimals and the range of a list are guessed. */
+/** How many values of a list are sampled to guess its decimals and its range. */
 const SAMPLE = 64;
 const MAX_SCALE = 1e6;
 /** The range is widened at each end by this share, since a sample misses the extremes. */
@@ -83,8 +83,9 @@ export class DecimalCounts {
 }
 
 /**
- * Empty counters for values like these, and like those of `known`, which lacks counters for them.
- * Undefined if they have too many decimals, or too wide a range for their number.
+ * Creates empty counters that cover a sample of `values`, and also the range of `known`, the
+ * earlier counters that could not take them. Undefined if the values have too many decimals, or too
+ * wide a range for their number.
  */
 export function countersFor(
   values: Float64Array,

@@ -21,7 +21,7 @@ import { ValueSets } from './value-sets.ts';
 
 /** Sets are spilled at this size whatever the budget, since their offsets have 32 bits. */
 const MAX_SET_BYTES = 1024 * 1024 * 1024;
-/** The memory of the long strings in one part, and of a part's place. */
+/** The most bytes of long strings in one spilled part, and the memory that one `SetPart` takes. */
 const PART_BYTES = 256 * 1024;
 const PLACE_BYTES = 96;
 /** Writing JSON takes this many times the memory of the lists. */
@@ -118,7 +118,10 @@ export class Distinct implements Aggregator {
     return this.#sets.catchUp();
   }
 
-  /** Does the long work that `result`, `partial` and `spill` would otherwise begin with, likewise. */
+  /**
+   * Removes the repeats now, and yields between pieces of that work. Otherwise `result`, `partial`
+   * and `spill` begin with it.
+   */
   removeRepeats(): Generator<undefined> {
     return this.#sets.settle();
   }
@@ -146,8 +149,8 @@ export class Distinct implements Aggregator {
   }
 
   /**
-   * Replaces the values of the large sets with their places. Yields after each write, and returns
-   * the memory that this frees.
+   * Writes the values of the large sets through `write`, and keeps only their places in the file.
+   * Yields after each write, and returns the memory that this frees.
    */
   *spill(write: (values: Batch) => SetPart): Generator<undefined, number> {
     const before = this.heldBytes();
@@ -189,7 +192,10 @@ export class Distinct implements Aggregator {
     this.#placeBytes += PLACE_BYTES;
   }
 
-  /** Sets share their dictionary and blocks, so only a copy frees the memory of the emptied ones. */
+  /**
+   * Copies the sets to new storage. They share their dictionary and blocks, so nothing else frees
+   * the memory of the emptied ones.
+   */
   #rebuildSets(): void {
     const to = this.#slots;
     const states = encodeSets(this.#sets, to, NO_PARTS);

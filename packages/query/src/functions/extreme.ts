@@ -64,7 +64,8 @@ export class Extreme implements Aggregator {
       if (best === worst) hasSkipped = true;
       else if (!(isMax ? before >= best : before <= best)) values[slots[k]!] = best;
     }
-    // Nearly always, the skipped ranges have only NULLs.
+    // A range whose result is `worst` nearly always has only NULLs. If the data really has that
+    // infinity, add the ranges again the slow way.
     if (hasSkipped && hasWorst(input.data, from[0]!, to[count - 1]!, isMax))
       for (let k = 0; k < count; k++) this.#addNumbers(slots[k]!, input.data, from[k]!, to[k]!);
     return true;

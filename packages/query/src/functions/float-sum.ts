@@ -14,9 +14,10 @@ import { countValues } from './ranges.ts';
 import { NO_DOUBLES } from './short-arrays.ts';
 
 /**
- * A sum of doubles. That of opposite infinities is NULL, like that of no values, but stays so
- * whatever is added. The state therefore has a second column, the marks, which is NULL only for a
- * slot without values. Dnodes exchange it only for a call that `hasExactState`.
+ * A sum of doubles. A sum is NULL both if it has no values and if opposite infinities have met, but
+ * in the second case it must stay NULL whatever is added. To tell the two apart, the partial state
+ * has a second column, the *marks*, which is NULL only for a slot without values. Dnodes exchange
+ * that column only for a call with `hasExactState`.
  */
 export class FloatSum implements Aggregator {
   readonly #columns: number;
@@ -72,7 +73,7 @@ export class FloatSum implements Aggregator {
   partial(slots: number): Vector[] {
     const sums = this.result(slots);
     if (this.#columns === 1) return [sums];
-    // Nearly always, the sums can serve as their own marks.
+    // Unless infinities have cancelled, which is rare, the sums can serve as their own marks.
     if (this.#cancelled.length === 0) return [sums, sums];
     const marks = new Float64Array(slots).map((_, slot) => (this.hasResult(slot) ? 1 : NaN));
     return [sums, f64Vector(marks, -1)];

@@ -17,7 +17,10 @@ import { isNumeric } from './types.ts';
 import { ValueLists, numbersOf } from './value-lists.ts';
 
 const COUNT_AT = Float64Array.BYTES_PER_ELEMENT;
-/** A bound is sought among this many first buckets. Few histograms have more. */
+/**
+ * A bound is searched for only in this many numbers at the start of a list, which are 64 buckets.
+ * Few histograms have more.
+ */
 const SEARCHED_LENGTH = 64 * BUCKET_LENGTH;
 
 const bucket = new Float64Array(BUCKET_LENGTH);
@@ -25,7 +28,10 @@ const bucket = new Float64Array(BUCKET_LENGTH);
 class HistogramQuantile implements Aggregator {
   readonly #fraction: number;
   readonly #lists = new ValueLists();
-  /** The length at which each list is next sorted, so that it stays within twice its distinct bounds. */
+  /**
+   * For each list, the length at which it is next sorted and its equal bounds are combined. That
+   * keeps it within twice the length that its distinct bounds need.
+   */
   #maxLengths = NO_DOUBLES;
 
   constructor({ parameters }: FunctionCall) {

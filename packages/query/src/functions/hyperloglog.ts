@@ -22,8 +22,8 @@ const SPARSE_ENTRY_BYTES = 32;
 const WEIGHTS = Float64Array.from({ length: 256 }, (_, rank) => 2 ** -rank);
 
 /**
- * An *update* is what a value contributes: its rank, shifted left by `BITS`, and its register. That
- * of NULL has rank 0, so it changes nothing.
+ * An *update* is what one value contributes to a sketch: `(rank << BITS) | register`, where the
+ * rank is the hash's number of leading zeros plus 1. NULL has rank 0, so it changes nothing.
  */
 const NULL_UPDATE = 0;
 /** The updates of the rows, or of the dictionary, being added. */
@@ -192,7 +192,7 @@ class HyperLogLog implements Aggregator {
   addCoded({ values, size, codes }: CodedColumn, rows: RowSlots): void {
     updates = scratchInts(updates, size);
     if (size <= rows.to - rows.from) hashRows(values, 0, size);
-    // A filter has left fewer rows than values.
+    // A filter has left fewer rows than the dictionary has values, so hash only the rows' values.
     else
       for (let row = rows.from; row < rows.to; row++)
         hashRows(values, codes[row]!, codes[row]! + 1);

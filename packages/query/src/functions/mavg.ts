@@ -13,8 +13,10 @@ export const mavg = seriesFunction({
   result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
   start({ parameters }) {
     const size = parameters[0]!;
-    // Nothing is subtracted, so an infinity or a large value leaves no trace. The ring has the values
-    // of this cycle, and after them the sums from each value of the previous cycle to its end.
+    // The sum is kept without subtraction, so an infinity or a large value leaves no trace once it
+    // is out of the window. The values come in cycles of `size`. Up to the current position, the
+    // ring has this cycle's values. After it, each element is the sum of the previous cycle's
+    // values from that position to its end.
     const ring = new Float64Array(size + 1);
     let count = 0;
     let sumOfCycle = 0;

@@ -62,7 +62,8 @@ export class ValueCounts implements Aggregator {
       const key = (keys[code] ??= keyAt(values, code));
       if (key !== null) this.#count(slot, key, times);
     };
-    // Few rows would share a cell.
+    // With more pairs of slot and code than rows, few rows would share a counter, so add them
+    // directly.
     if (cells > to - from) {
       for (let row = from; row < to; row++) add(slots[row]!, codes[row]!, 1);
       return;

@@ -8,13 +8,13 @@ import { NO_DOUBLES } from './short-arrays.ts';
 import { ValueLists } from './value-lists.ts';
 
 /**
- * The first number of a state that has counted values. A state without them begins with NaN only if
- * that is its one number: a result that is undefined.
+ * The first number of a state that has counted values. Any other state begins with NaN only if NaN
+ * is its only number, which stands for an undefined result.
  */
 const COUNTED_MARK = NaN;
 /** The mark, and the length of the counted values. */
 const HEADER_LENGTH = 2;
-/** Counters are replaced once they leave this share of a list. */
+/** If a slot's counters leave more than this share of its list uncounted, new ones are tried. */
 const MAX_LEFT_SHARE = 1 / 4;
 
 /** The values of a slot, by rank. */
@@ -41,7 +41,8 @@ export class NumberBags {
 
   constructor({ type, hasTypedState }: FunctionCall) {
     this.#isSingle = type === SqlType.FLOAT;
-    // An older dnode cannot read counts.
+    // Without `hasTypedState`, the reader may be an older dnode that cannot read counts, so never
+    // count.
     const minLength = hasTypedState === true ? MIN_COUNTED_VALUES.value : Infinity;
     this.#lists = new ValueLists({ minLength, shorten: (slot) => this.#count(slot) });
   }

@@ -78,7 +78,10 @@ function select(values: Float64Array, counted: Float64Array, rank: number): Neig
   }
 }
 
-/** A value a little nearer to the middle than that at `rank`, so that the rank is in the smaller part. */
+/**
+ * Estimates the value at `rank` from a sample, and errs a little towards the median, so that the
+ * wanted rank most likely falls in the smaller side of the partition.
+ */
 function sampledPivot(values: Float64Array, rank: number, place: number): number {
   const sample = samples.subarray(0, Math.min(MAX_SAMPLE, Math.ceil(Math.sqrt(values.length) / 2)));
   const step = values.length / sample.length;
@@ -145,7 +148,10 @@ function least(values: Float64Array, from: number, to: number, step: number): nu
   return found;
 }
 
-/** The zero at a rank. Comparisons do not tell the two apart, but -0 ranks first. */
+/**
+ * Returns -0 or 0 for a rank whose value is zero. Comparisons do not tell the two apart, but -0
+ * ranks first.
+ */
 function zeroAt(values: Float64Array, counted: Float64Array, rank: number): number {
   let negative = 0;
   for (let at = 0; at < values.length; at++)

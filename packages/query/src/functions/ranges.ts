@@ -14,7 +14,7 @@ export function inChunks(
   visit: (chunk: Vector, from: number, to: number) => void,
 ): void {
   if (to <= MAX_BATCH_ROWS) return visit(vector, from, to);
-  // A view begins with a whole byte of NULL flags.
+  // Start at a multiple of 8 rows, so that a view begins with a whole byte of NULL flags.
   for (let start = from - (from % 8); start < to; start += MAX_BATCH_ROWS)
     visit(rowsFrom(vector, start), Math.max(0, from - start), Math.min(MAX_BATCH_ROWS, to - start));
 }
@@ -80,7 +80,7 @@ export function worstOf(isMax: boolean): number {
   return isMax ? -Infinity : Infinity;
 }
 
-/** Whether that infinity is among the values. */
+/** Whether `worstOf(isMax)` is really among the values. */
 export function hasWorst(data: Float64Array, from: number, to: number, isMax: boolean): boolean {
   return (isMax ? minNumber(data, from, to) : maxNumber(data, from, to)) === worstOf(isMax);
 }

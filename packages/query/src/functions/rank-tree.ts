@@ -312,7 +312,7 @@ function collect(
 /** The stretch of all numbers whose bits start with the path. */
 function stretchOf({ level, high, low }: Path, count: number): Stretch {
   const key = numberOf(high, low);
-  // The other bit patterns in the cell of an infinity are NaN.
+  // An infinity's cell has no other number: the other bit patterns in it are NaN.
   if (!Number.isFinite(key)) return { low: key, high: key, count, key, level: level - 1 };
   const far = numberOf(
     level === 1 ? high | 255 : high,

@@ -12,7 +12,7 @@ const BUCKETS_PER_VALUE = 1.5;
 /** Offsets of this size, and their differences, are 32-bit integers. */
 const MAX_OFFSET = 2 ** 30 - 1;
 
-/** Undefined while a search has it. */
+/** The memory of the shared table. Undefined while a search is using it. */
 let spare: ArrayBuffer | undefined;
 
 interface Seen {
@@ -20,7 +20,10 @@ interface Seen {
   keepNew(from: number, to: number, end: number): number;
 }
 
-/** For a few values, `values[from, to)`. Returns where the remaining ones end. */
+/**
+ * Removes the repeats from a short list, `values[from, to)`, by comparing pairs. Returns where the
+ * remaining values end.
+ */
 export function removeRepeatsByPairs(values: Float64Array, from: number, to: number): number {
   let end = from;
   for (let at = from; at < to; at++) {

@@ -41,8 +41,8 @@ export function encodeSets(sets: ValueSets, slots: number, parts: PartsBySlot): 
 }
 
 /**
- * Merges each state into the set of its slot, and reports its spilled parts. Entries beyond
- * `maxEntries` are left to `catchUp`.
+ * Merges each state into the set of its slot, and reports its spilled parts. Once the states have
+ * had more than `maxEntries` dictionary entries, merging the further ones is left to `catchUp`.
  */
 export function mergeSets(
   sets: ValueSets,

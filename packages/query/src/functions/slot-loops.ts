@@ -1,7 +1,7 @@
 /** Loops that apply each row's value to the state of its own slot. */
 import type { RowSlots } from './aggregator.ts';
 
-/** The values must not be NULL. */
+/** Adds each row's value to its slot's sum. The values must not be NULL. */
 export function addToSlots(
   data: Float64Array,
   { slots, from, to }: RowSlots,
@@ -10,7 +10,10 @@ export function addToSlots(
   for (let row = from; row < to; row++) sums[slots[row]!]! += data[row]!;
 }
 
-/** A slot without a value has NaN, so the comparison is negated. */
+/**
+ * Raises each slot's maximum. The comparison is negated so that it also accepts NaN, which a slot
+ * without a value has.
+ */
 export function raiseSlots(
   data: Float64Array,
   { slots, from, to }: RowSlots,

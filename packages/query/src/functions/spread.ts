@@ -115,7 +115,8 @@ class Spread implements Aggregator {
   }
 
   #widen(slot: number, least: number | bigint, greatest: number | bigint): void {
-    // The ends of no values are NULL or, from the kernels and older dnodes, in the wrong order.
+    // For a range without values, `least` and `greatest` are NULL or, from the kernels and older
+    // dnodes, in the wrong order.
     if (!(least <= greatest)) return;
     // The negations also accept a slot that is still NULL.
     if (!(least >= this.#least.number(slot))) this.#least.setNumber(slot, least);
@@ -123,7 +124,10 @@ class Spread implements Aggregator {
   }
 }
 
-/** Every release exchanges these as 64-bit integers. */
+/**
+ * Whether the input is a TIMESTAMP column in nanoseconds. Every release exchanges its states as
+ * 64-bit integers.
+ */
 function hasNanosecondTicks({ type, input, ticksPerSecond }: FunctionCall): boolean {
   return (
     type === SqlType.TIMESTAMP && input !== TIME_INPUT && precisionOfTicks(ticksPerSecond) === 'ns'

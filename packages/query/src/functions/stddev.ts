@@ -14,7 +14,7 @@ import { asNumbers, countValues, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 import { STORED_DISPERSION } from './stored-states.ts';
 
-/** Used within one call only. */
+/** Scratch space for the sums of deviations and of their squares. */
 const deviations = new Float64Array(2);
 
 class Dispersion implements Aggregator {
@@ -117,7 +117,9 @@ class Dispersion implements Aggregator {
     this.#counts[slot] = total;
   }
 
-  /** One of the means is infinite, or the square of their distance is. */
+  /**
+   * `#combine` for the case that one of the means is infinite, or the square of their distance is.
+   */
   #combineDistant(slot: number, share: number, mean: number, squares: number): void {
     this.#means[slot] = interpolate(this.#means[slot]!, mean, share);
     if (!Number.isFinite(mean)) this.#squares[slot] = NaN;

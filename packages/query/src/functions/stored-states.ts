@@ -18,7 +18,10 @@ import type { CounterState } from './counter.ts';
 import { marksOf } from './float-sum.ts';
 import { asNumbers } from './ranges.ts';
 
-/** Up to this size, a mean times its count is within a half of an integer sum, also after several merges. */
+/**
+ * Up to this size, an integer sum can be recovered by rounding its mean times its count. The error
+ * stays below 1/2, even after several merges.
+ */
 const MAX_RECOVERED_SUM = 2 ** 46;
 
 const AVERAGE_FROM_SUM: StateRecipe = {
@@ -59,7 +62,7 @@ export const STORED_AVERAGE: StateRecipe = {
   substitute: AVERAGE_FROM_SUM,
 };
 
-/** The count lets it serve `avg` too. */
+/** A rollup of `sum` also stores the count, so that it can serve `avg` too. */
 export const STORED_SUM: StateRecipe = {
   needs: ['sum'],
   partialOf: ([sums, counts], rows, { type }) => sumState(sums!, counts, rows, type),
@@ -67,7 +70,11 @@ export const STORED_SUM: StateRecipe = {
   substitute: SUM_FROM_AVERAGE,
 };
 
-/** What lies between a window's first and last value, and those two. A query adds what lies between windows. */
+/**
+ * The stored results for a function of consecutive values: `name`, which covers the span from a
+ * window's first value to its last, and those two values with their times. A query adds the parts
+ * between windows.
+ */
 function betweenEnds(name: string): Pick<StateRecipe, 'needs' | 'level'> {
   return { needs: [name, 'first', 'first_time', 'last', 'last_time'], level: Level.rollupCounters };
 }
@@ -76,7 +83,7 @@ function betweenEnds(name: string): Pick<StateRecipe, 'needs' | 'level'> {
 export const STORED_COUNTER: StateRecipe = {
   ...betweenEnds('increase_within'),
   partialOf: ([growths, firsts, firstTimes, lasts, lastTimes], rows): CounterState => [
-    // It is a copy, because `increase` adds the step from the previous window.
+    // Copy the growths, because `increase` adds the step from the previous window to them.
     { kind: 'f64', data: asNumbers(growths!, 0, rows).slice(0, rows), nullCount: -1 },
     firsts!,
     storedTimesOf(firstTimes!, rows),
@@ -134,7 +141,10 @@ export const STORED_COUNT: StateRecipe = {
   partialOf: ([counts], rows) => [numbersOf(counts!, rows)],
 };
 
-/** A sum of doubles gets its marks from the counts. Without those, NULL means no values. */
+/**
+ * The partial state of a sum. For doubles, the marks (see `FloatSum`) come from the counts. Without
+ * counts, a NULL sum means that there were no values.
+ */
 function sumState(sums: Vector, counts: Vector | undefined, rows: number, type: SqlType): Vector[] {
   if (counts === undefined || !isFloatType(type)) return [sums];
   return [sums, marksOf(asNumbers(counts, 0, rows), rows)];

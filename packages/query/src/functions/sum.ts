@@ -264,7 +264,10 @@ export const sum: FunctionDefinition = {
   resultOf: ([sums]) => sums,
 };
 
-/** The form of `sum` with which a rollup computes its states of integers, so that none can fail it. */
+/**
+ * The form of `sum` with which a rollup computes its states of integers. It gives NULL for an
+ * overflow, so that no sum can make the rollup fail.
+ */
 export const sumOrNull: FunctionDefinition = {
   ...sum,
   name: 'sum or null',

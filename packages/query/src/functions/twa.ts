@@ -130,7 +130,8 @@ class TimeWeightedAverage extends Area {
   #pointAt(time: number, a: Point, b: Point): Point {
     const passed = this.arithmetic.between(a.time, time);
     const whole = this.arithmetic.between(a.time, b.time);
-    // Dividing last keeps the points between integers exact, but needs a finite rise.
+    // Dividing last gives an exact result for integers, but is possible only if the product is
+    // finite.
     const rise = (b.value - a.value) * passed;
     if (Number.isFinite(rise)) return { time, value: a.value + rise / whole };
     return { time, value: interpolate(a.value, b.value, passed / whole) };
@@ -138,8 +139,10 @@ class TimeWeightedAverage extends Area {
 }
 
 /**
- * The point before an overlapping window lies in the middle of the previous one. It is the last
- * point of an earlier window's head, and the point after it is the first of a later window's tail.
+ * `twa` over windows that overlap. The last point before a window then lies inside an earlier
+ * window, not at its end. So each slot also tracks its head and its tail (see `WindowEnds`). The
+ * point before a window is the last one of an earlier window's head, and the point after it is the
+ * first one of a later window's tail.
  */
 class SlidingAverage extends TimeWeightedAverage {
   readonly #heads: Area;
@@ -225,7 +228,9 @@ export const slidingTwa: FunctionDefinition = {
   create: (call) => new SlidingAverage(call),
 };
 
-/** What a rollup stores for `twa`, because it depends on no row outside of its window. */
+/**
+ * The area that a rollup stores for `twa`. Unlike `twa`, it depends on no row outside its window.
+ */
 export const twaArea: FunctionDefinition = {
   ...twa,
   name: 'twa_area',

@@ -86,7 +86,10 @@ function rowOfMode(tallies: ReadonlyMap<string, Tally>): Uint8Array | undefined 
   return best && Buffer.from(best.packed, 'latin1');
 }
 
-/** What a column beside `mode` is. */
+/**
+ * The function that computes a column which is selected beside `mode`, as `b` is in
+ * `select mode(a), b`.
+ */
 export const valueAtMode: FunctionDefinition = {
   ...valueAtFirst,
   name: 'value at mode',

@@ -5,7 +5,10 @@ import { Dictionary, LOOK_UP_ROWS } from './hashing/dictionary.ts';
 import { fixedWidthStrings } from './fixed-width-strings.ts';
 import { NO_DOUBLES, newDoubles, scratchDoubles } from './short-arrays.ts';
 
-/** The code of an integer beyond ±2⁵³ is its number in the dictionary plus this, so it is no integer. */
+/**
+ * An integer beyond ±2⁵³ has as its code its number in the dictionary plus this fraction. That
+ * keeps it apart from the smaller integers, which are their own codes.
+ */
 const WIDE_FRACTION = 0.5;
 const WIDE_BYTES = 8;
 /** The high word of 2⁵³, and that of the NULL of signed integers. */
@@ -20,7 +23,10 @@ let rowCodes = NO_DOUBLES;
 const listedRows = new Int32Array(LOOK_UP_ROWS);
 const listedNumbers = new Float64Array(LOOK_UP_ROWS);
 
-/** The codes of the values of a coded column, as far as its rows have had them. */
+/**
+ * Maps a block's dictionary (`values`) to our codes. Strings are looked up only when a row has
+ * them, which `isKnown` records.
+ */
 interface Translation {
   readonly values: Vector;
   readonly codes: Float64Array;
@@ -60,7 +66,10 @@ export class ValueCodes {
     return Number.isInteger(code) ? -1 : code - WIDE_FRACTION;
   }
 
-  /** The codes of the rows `[from, to)`, by row. They are valid until any codes are asked for again. */
+  /**
+   * The codes of the rows `[from, to)`, indexed by row. The array is shared, and valid until any
+   * instance is asked for codes again.
+   */
   ofRows(input: Vector, from: number, to: number): Float64Array {
     if (input.kind === 'f64') return input.data;
     if (input.kind === 'str') return this.ofEntries(input, from, to);
@@ -96,7 +105,7 @@ export class ValueCodes {
     return this.#isText ? stringsOf(entries, codes) : this.#integersOf(entries, codes);
   }
 
-  /** The bytes by which the strings of `codes[from, to)` are longer than a short one. */
+  /** The total number of bytes by which the strings of `codes[from, to)` exceed `SHORT_BYTES`. */
   longBytes(codes: Float64Array, from: number, to: number): number {
     const { offsets } = this.entries!;
     let bytes = 0;

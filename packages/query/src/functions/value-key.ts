@@ -40,7 +40,8 @@ export function jsonOfKeys(
   keys: Pick<ReadonlySet<Key>, 'has'>,
 ): Buffer {
   if (!keys.has(Infinity) && !keys.has(-Infinity)) return Buffer.from(JSON.stringify(entries));
-  // JSON has no infinities, but every release parses ±1e999 as one. Doubles have no other quotes.
+  // JSON has no infinities, but every release parses ±1e999 as one. So write them as strings and
+  // remove all quotes, which is safe because the keys are all doubles.
   const quoted = JSON.stringify(entries, (_, value: unknown) =>
     value === Infinity || value === -Infinity ? `${Math.sign(value)}e999` : value,
   );

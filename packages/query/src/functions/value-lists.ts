@@ -22,9 +22,9 @@ const ARRAY = 2;
 const BASE = 3;
 const FIELDS = 4;
 
-/** The owner's way to make room in a full list, which is tried before the list grows. */
+/** A callback with which the lists' owner makes room in a full list, before that list is grown. */
 export interface Shortener {
-  /** Shorter lists simply grow. */
+  /** A list with less capacity than this is grown without a call of `shorten`. */
   readonly minLength: number;
   shorten(slot: number): void;
 }
@@ -41,7 +41,10 @@ export class ValueLists {
   /** The number of the newest block, and its first free offset. */
   #block = 0;
   #blockEnd = 0;
-  /** The places that lists have vacated, by the logarithm of their capacity: arrays and bases in turn. */
+  /**
+   * The places in blocks that lists have vacated, indexed by log2 of their capacity. Each place is
+   * two numbers: the array's number and the base.
+   */
   readonly #freePlaces: (number[] | undefined)[] = [];
   /** The last result of `toVector`. */
   #encoded = NO_DOUBLES;
@@ -71,7 +74,10 @@ export class ValueLists {
     return this.arrayOf(slot).subarray(base, base + this.length(slot));
   }
 
-  /** The array that has the `values` from `baseOf` on. A view costs more than a pass over a short list. */
+  /**
+   * The array that holds a slot's values, from `baseOf(slot)` on. For a short list this is better
+   * than `values`, whose view costs more than a pass over the list.
+   */
   arrayOf(slot: number): Float64Array {
     return this.#arrays[this.#headers[slot * FIELDS + ARRAY]!]!;
   }
@@ -242,7 +248,7 @@ export class ValueLists {
     this.#blockEnd = 0;
   }
 
-  /** Returns its number. */
+  /** Allocates an array, and returns its index in `#arrays`. */
   #newArray(length: number): number {
     this.heldBytes += length * 8;
     return this.#arrays.push(newDoubles(length)) - 1;

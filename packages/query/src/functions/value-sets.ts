@@ -12,12 +12,16 @@ import { ValueLists } from './value-lists.ts';
 
 /** A merged list is searched for repeats when it has grown by this factor since its last search. */
 const DUE_GROWTH = 2;
-/** If the caller has not run that search by this factor, the next merge does. */
+/**
+ * If a list grows by this factor without the caller running `catchUp`, a merge does that search.
+ */
 const OVERDUE_GROWTH = 4;
 /** Repeats of long strings up to this size are not worth a search of all lists. */
 const SPARE_LONG_BYTES = 64 * 1024;
 
-/** A copy of the entries of a state, which wait to be numbered. */
+/**
+ * A copy of a partial state's dictionary entries, which `catchUp` has yet to give codes and merge.
+ */
 interface Pending {
   readonly slot: number;
   readonly entries: StrVector;
@@ -42,8 +46,9 @@ export class ValueSets {
   /** The greatest length that a merge has given a list. */
   #longest = 0;
   /**
-   * An encoded state repeats a string for each slot that has it. So long strings are charged
-   * for each time that they are listed: at most this much, and this much at the last exact count.
+   * An encoded state repeats a string for each slot that has it, so long strings are charged once
+   * for each time that they are listed. `#longBytes` is an upper bound of that charge, and
+   * `#countedLongBytes` was its value at the last exact count.
    */
   #longBytes = 0;
   #countedLongBytes = 0;
@@ -82,7 +87,10 @@ export class ValueSets {
     this.#chargeLongStrings(codes, rows.from, rows.to);
   }
 
-  /** Adds `codes[from, to)`, which are all different. It leaves a long search to `catchUp`. */
+  /**
+   * Adds `codes[from, to)`, which are all different. If the list is long, the search for repeats is
+   * left to `catchUp`.
+   */
   merge(slot: number, codes: Float64Array, from: number, to: number): void {
     if (from === to) return;
     const isFirst = this.lists.length(slot) === 0;
@@ -186,7 +194,7 @@ export class ValueSets {
     if (!this.codes.hasLongStrings) return;
     const { lists } = this;
     this.#longBytes += this.codes.longBytes(codes, from, to);
-    // The size of the lists is a part of the limit, so that a pass over all of them is rare.
+    // Recounting takes a pass over all lists. Including their size in the limit keeps that rare.
     const limit = DUE_GROWTH * this.#countedLongBytes + lists.heldBytes + SPARE_LONG_BYTES;
     if (this.#longBytes <= limit) return;
     this.settleNow();

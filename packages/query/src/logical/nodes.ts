@@ -60,7 +60,7 @@ export interface ScanNode {
   /** The most rows that are needed: in total, and per table. */
   readonly limit: number | undefined;
   readonly tableLimit: number | undefined;
-  /** A join above needs only these rows, and tolerates others. */
+  /** A join above needs only these rows, but the scan may also return others. */
   readonly near?: NearRows;
 }
 
@@ -100,7 +100,7 @@ export interface AggregateNode {
   readonly time: Expr | undefined;
   /** A row in which no call has a result is left out; a count of 0 is no result. */
   readonly dropsEmptyRows: boolean;
-  /** Without keys and windows, there is still no group if the input has no rows. */
+  /** If the input has no rows, the aggregate has no group, even without keys and windows. */
   readonly needsInput: boolean;
   readonly order: AggregateOrder;
   readonly windowLimit: WindowLimit | undefined;

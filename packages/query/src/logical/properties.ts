@@ -36,7 +36,10 @@ export function fieldsOf(node: LogicalNode): Field[] {
   }
 }
 
-/** The fields that any part of a plan reads, whatever its kind of node. */
+/**
+ * A set that includes every field that any node of a plan reads. It walks the plan's objects
+ * generically, so it has those objects too.
+ */
 export function fieldsReadIn(plan: object): ReadonlySet<object> {
   const parts = new Set<object>([plan]);
   for (const part of parts)

@@ -126,7 +126,8 @@ function carryThroughProjection(node: ProjectNode, search: Search): WithSeries {
   const below = carry(node.input, { ...search, values });
   const outputs = [...node.outputs];
   const series = below.series.map((expr) => {
-    // A union matches the series of its inputs by name, which an alias would change.
+    // In a union, do not reuse a selected output: a union matches the series of its inputs by name,
+    // which an alias would change.
     const selected = search.isInUnion ? undefined : outputs.find((one) => one.expr === expr);
     if (selected !== undefined) return selected.field;
     const field = newField(expr.name, expr);

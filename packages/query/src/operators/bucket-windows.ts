@@ -18,8 +18,8 @@ interface MsRange {
 }
 
 /**
- * The windows that hold the same times of a range as the buckets do. Undefined if the zone's clock
- * changes there in a way that no windows follow.
+ * The interval windows that divide the times of a range exactly as the buckets do. Undefined if the
+ * zone's offset changes within the range in a way that no kind of window reproduces.
  */
 export function windowsOfBuckets(
   buckets: Buckets,
@@ -34,7 +34,7 @@ export function windowsOfBuckets(
 
   const atOneOffset = (): IntervalWindow =>
     windowsAtOffset(grid, timeZone(zone).offsetMs(fromMs) + shiftMs, precision);
-  // A change also moves the bounds of the day around it.
+  // Look a day beyond the range, since a clock change also moves the bounds of the day around it.
   const near = zone === 'UTC' ? [] : clockChanges(zone, fromMs - MS_PER_DAY, toMs + MS_PER_DAY);
   if (reading === 'bounds') return near.length === 0 ? atOneOffset() : undefined;
   const onClockIf = (stays: typeof staysInBucket): IntervalWindow | undefined =>
@@ -84,7 +84,10 @@ function staysInBucket({ atMs, beforeMs, afterMs }: ClockChange, grid: Grid): bo
   return end >= atMs + Math.max(beforeMs, afterMs);
 }
 
-/** Like `staysInBucket`, but no bucket may begin with the repeated times either. */
+/**
+ * Like `staysInBucket`, but a bucket must not begin exactly at the start of the repeated times
+ * either.
+ */
 function repeatsNoBound(change: ClockChange, grid: Grid): boolean {
   const { beforeMs, afterMs } = change;
   return staysInBucket(afterMs < beforeMs ? { ...change, afterMs: afterMs - 1 } : change, grid);
@@ -105,7 +108,9 @@ function windowsOnClock(grid: Grid, zone: string, precision: Precision): Interva
   return { kind: 'calendar', months, offsetMonths: firstMonth % months, offset, zone, precision };
 }
 
-/** The offset of a fixed width is reduced to less than that. */
+/**
+ * A grid's width and offset in ticks. With a fixed width, the offset is reduced modulo that width.
+ */
 function inTicks(
   { widthMs, offsetMs }: Grid,
   precision: Precision,

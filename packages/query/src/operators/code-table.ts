@@ -15,7 +15,10 @@ const NULL_HIGH = 0x7ff8_0000;
 const FIRST_BITS = 4;
 /** A table of up to 2¹² buckets stays in the processor's cache. */
 const CACHED_BITS = 12;
-/** The share of buckets in use. Collisions cost most where cache misses cost nothing. */
+/**
+ * The greatest share of buckets in use. A table that fits in the cache is kept sparser, since
+ * collisions are its main cost.
+ */
 const CACHED_LOAD = 1 / 4;
 const UNCACHED_LOAD = 2 / 3;
 
@@ -72,7 +75,7 @@ export class CodeTable {
 
   /** The bytes by which the buckets would grow for `extra` more entries. */
   bucketGrowth(extra: number): number {
-    // Any key may be one that a dense index lacks.
+    // Any new key may lie outside the dense index, and then all entries need buckets.
     if (this.#dense !== undefined) return this.#bucketBytes(this.#count + extra);
     return this.#count + extra > this.#capacity ? this.#buckets.byteLength : 0;
   }
@@ -113,7 +116,7 @@ export class CodeTable {
     if (this.#dense?.locate(codes, count, rowBuckets, adds) === true) return true;
     if (!adds) return false;
     const needed = this.#count + count;
-    // The choice is made anew only when all entries have to be copied anyway.
+    // Choose between buckets and a dense index only when all entries have to be copied anyway.
     const mustCopy = this.#dense !== undefined || needed > this.#capacity;
     if (!mustCopy) return false;
     if (this.#dense === undefined && needed < MIN_DENSE_ENTRIES.value) return false;
@@ -310,7 +313,8 @@ function fetchBuckets(buckets: Int32Array, count: number): void {
 function hashWords(words: Int32Array, from: number, to: number): number {
   let hash = 0;
   for (let at = from; at < to; at += 2) {
-    // A small integer has only high bits, which a multiplication does not carry downwards.
+    // As a double, a small integer has only high bits set. A multiplication does not carry those
+    // downwards, so they are shifted down first.
     const high = words[at + 1]!;
     const pair = words[at]! ^ Math.imul(high ^ (high >>> 16), 0x85ebca6b);
     hash = Math.imul((hash + pair) | 0, 0x9e3779b1);

@@ -13,6 +13,6 @@ export function mayUseCodes(block: ScanBlock): boolean {
  */
 export function shortDictionaryOf(block: ScanBlock, i: number): CodedColumn | undefined {
   const coded = mayUseCodes(block) ? block.coded?.(i) : undefined;
-  // NULL may be a value even if no row has it.
+  // Allow one more value, since a dictionary may list NULL even if no row has it.
   return coded !== undefined && coded.size <= block.rows + 1 ? coded : undefined;
 }

@@ -1,6 +1,6 @@
 import { newInts } from '../functions/short-arrays.ts';
 
-/** The index reaches this share of its codes' range beyond both of their ends. */
+/** The index extends beyond each end of its codes' range by this share of the range. */
 const MARGIN = 1 / 8;
 /** The place that always stays empty, and that of NULL. The integers follow them. */
 const NOWHERE = 0;
@@ -40,7 +40,10 @@ export class DenseIndex {
     return isExact && length * 4 <= maxBytes ? new DenseIndex(base, length) : undefined;
   }
 
-  /** Writes the place of each code to `into`. Returns false if one has none, and is to be added. */
+  /**
+   * Writes the place of each code to `into`. A code outside the index gets `NOWHERE` or, with
+   * `adds`, makes this return false.
+   */
   locate(codes: Float64Array, count: number, into: Int32Array, adds: boolean): boolean {
     const base = this.#base;
     const { length } = this.places;

@@ -139,7 +139,10 @@ export class RowFilter {
     }
   }
 
-  /** Returns false, and marks nothing, unless the junction is a list of doubles. */
+  /**
+   * The fast path for an `and` or `or` that compares one column of doubles with a list. For any
+   * other junction, it returns false and marks nothing.
+   */
   #markListed(junction: Junction, block: ScanBlock, rows: RowBits): boolean {
     const list = this.#lists.of(junction);
     const vector = list && block.column(list.index);

@@ -19,7 +19,7 @@ export class Gatherer {
     const packed = this.#reserve(count);
     const runRows = MIN_COPIED_ROWS.value;
     for (let i = 0; i < count;) {
-      // A measurement that passes a filter tends to do so for a while.
+      // Rows that pass a filter tend to be consecutive, so copy long runs at once.
       const first = selection[i]!;
       let end = i;
       while (

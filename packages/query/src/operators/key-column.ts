@@ -15,7 +15,7 @@ const FIRST_WIDE = 2 ** 54;
 const WIDE_STEP = 4;
 /** Estimated size of a wide integer: map entry and value. */
 const WIDE_BYTES = 100;
-/** No string or integer has this code. */
+/** Marks a value that has not been looked up yet. No string or integer has this code. */
 const NOT_TRANSLATED = 0.5;
 
 /** The values of a coded column that are being looked up, and their codes. */
@@ -29,7 +29,10 @@ const newCodes = new Float64Array(LOOK_UP_ROWS);
 export class KeyColumn {
   #strings: Dictionary | undefined;
   #wide: { readonly codes: Map<bigint, number>; readonly values: bigint[] } | undefined;
-  /** The values of the last coded column, and their codes as far as its rows have had them. */
+  /**
+   * The dictionary of the last coded column, and our code for each of its values. A value is looked
+   * up only when a row has it.
+   */
   #translatedValues: Vector | undefined;
   #translation = NO_DOUBLES;
 
@@ -174,7 +177,7 @@ function listNewValues(
   for (let i = 0; i < count; i++) {
     const value = codes[rows[i]!]!;
     if (translation[value] !== NOT_TRANSLATED) continue;
-    // Any code keeps the value from being listed twice.
+    // A placeholder, which keeps the value from being listed twice.
     translation[value] = 0;
     newValues[added++] = value;
   }

@@ -9,7 +9,10 @@ import { MIN_KEY_RUN_ROWS } from '../tuning/thresholds.ts';
 /** The result of a search for a key that is not in the table. */
 export const NO_GROUP = NO_ENTRY;
 
-/** The values of one key column. Undefined if all rows have the value of some known group. */
+/**
+ * The values of one key column. Undefined means that all rows have the same value, which is taken
+ * from a group that the caller names.
+ */
 export type KeyVector = Vector | CodedColumn | undefined;
 
 /** The rows being looked up, and their codes per key column. */
@@ -88,7 +91,7 @@ export class KeyTable {
     like = NO_GROUP,
   ): void {
     const given = vectors.filter((vector) => vector !== undefined);
-    // Codes are translated faster than runs are found.
+    // Do not look for runs if a key has a dictionary: translating its codes is faster.
     const compared = given.every((vector) => vector.kind !== 'coded') ? given : undefined;
     for (let at = from; at < to;) {
       const count = Math.min(LOOK_UP_ROWS, to - at);
@@ -192,10 +195,14 @@ export class KeyTable {
     return adds ? this.#table.append(0) : NO_GROUP;
   }
 
-  /** Groups and codes both count in order of appearance, but NULL has no code. */
+  /**
+   * The look-up for a single string key, which needs no hash table. Groups and codes both count in
+   * order of appearance, but NULL is a group without a code. So a group equals its code, plus 1 if
+   * it appeared after NULL.
+   */
   #lookUpTexts(count: number, into: Int32Array, at: number, adds: boolean): void {
     const table = this.#table;
-    // A group from before the first string can only be that of NULL.
+    // If a group was created before the first string was seen, it can only be the group of NULL.
     if (!this.#isOneText && table.count > 0) this.#nullGroup = 0;
     this.#isOneText = true;
     const codes = rowCodes[0]!;

@@ -32,7 +32,10 @@ export class RangeList {
     this.#highs = Float64Array.from(all, ({ high }) => high);
   }
 
-  /** Marks the rows in a range. Ascending values, such as times, rarely need a search. */
+  /**
+   * Marks the rows whose value is in one of the ranges. Ascending values, such as times, rarely
+   * need a search.
+   */
   mark(data: Float64Array, rows: RowBits): void {
     const { bits, from, to } = rows;
     clearRows(rows);

@@ -32,7 +32,10 @@ export function uniteRows({ bits, from, to }: RowBits, other: Int32Array): void 
   for (let i = from >> 5; i < wordsOf(to); i++) bits[i]! |= other[i]!;
 }
 
-/** Whether any row is marked. Clears the bits beside the rows, as `countRows` does. */
+/**
+ * Whether any row is marked. Like `countRows`, it clears the bits outside `[from, to)` in the first
+ * and the last word.
+ */
 export function hasRows(rows: RowBits): boolean {
   const { bits, from, to } = rows;
   clearEdges(rows);

@@ -35,8 +35,8 @@ export function filterOfTable(
 }
 
 /**
- * Limits a filter to the permitted tables. Their condition comes first, so that no other part is
- * evaluated for another table, whose tags an error message could quote.
+ * Limits a filter to the tables that the user may read. The condition of the grants comes first, so
+ * that no other part is evaluated for a forbidden table, whose tags an error message could quote.
  */
 export function withinPermitted(filter: Condition | undefined, permitted: Condition): Condition {
   if (filter === undefined) return permitted;

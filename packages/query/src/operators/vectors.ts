@@ -98,7 +98,8 @@ function copyStrings(
 ): void {
   const starts = vector.offsets;
   const count = rows.length;
-  // A view would move a short array out of the heap, which costs more than copying byte by byte.
+  // Creating a `DataView` would move a short array out of V8's heap, which costs more than copying
+  // byte by byte.
   const source = bytes.length > BYTES_IN_HEAP ? viewOf(vector.bytes) : undefined;
   const target = source && viewOf(bytes);
   for (let i = 0; i < count;) {
@@ -216,7 +217,10 @@ export function sameRowsEnd(vectors: readonly Vector[], from: number, to: number
   return to;
 }
 
-/** The first row in `[from, to)` whose value differs from that of the rows from `row` on, or `to`. */
+/**
+ * The first row in `[from, to)` whose value differs from that of `row`, or `to`. The rows between
+ * `row` and `from` must have that value.
+ */
 function firstOther(vector: Vector, row: number, from: number, to: number): number {
   let at = from;
   if (vector.kind === 'f64' && !isNull(vector, row)) {

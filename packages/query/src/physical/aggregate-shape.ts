@@ -74,7 +74,8 @@ export function keyPositionsOf({ fragment, time }: Pick<Aggregate, 'fragment' | 
   return fragment.groupBy.map((key) => {
     assert(key.kind !== 'tbname', "an operator's input has no tables");
     const { colId } = key.kind === 'tag' ? key : fragment.scan.columns[key.index]!;
-    // The only column that it computes is a copy of the time.
+    // A negative id is a computed column, and the only one that such a fragment has is a copy of
+    // the time.
     return colId < 0 ? time! : colId;
   });
 }

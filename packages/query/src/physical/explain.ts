@@ -30,7 +30,9 @@ export interface Analysis {
 export interface TargetAnalysis {
   /** What it has read, as text. */
   readonly counts: string;
-  /** Of its part, if it has one and the cluster's feature level allows them. */
+  /**
+   * The measures of the target's part, if it has one and the cluster's feature level allows them.
+   */
   readonly measures: TreeMeasures | undefined;
 }
 
@@ -103,7 +105,10 @@ function vnodeLines({ targets, table }: Gather, analysis: Analysis | undefined):
   return headed(head, [...measured, ...lines]);
 }
 
-/** What a fragment has read and, in a part with these `operators`, what it has given them. */
+/**
+ * The lines that say what a fragment has read and, if it feeds a part with these `operators`, how
+ * many rows it has returned to them.
+ */
 function targetLines(
   target: TargetAnalysis | undefined,
   operators: readonly PhysicalNode[],

@@ -101,7 +101,8 @@ function partitionKeysOf(node: AggregateNode, isWhole: boolean): Expr[] {
   const dividing = followsTables ? keys.filter(isOfTable) : keys;
   if (isWhole && dividing.length < keys.length) throw needsWholeSeries();
   if (isWhole) return keys;
-  // So would a bucket of time in any series. Only a value that holds must stay in its group.
+  // A key that is a bucket of time would lose steps in the same way, so drop it. Keep it only if a
+  // call holds values until the next row, since such a value must stay in its group.
   const takesSteps = !calls.some(holdsValues);
   const isOfTime = (key: Expr): boolean => dependsOnlyOn(key, new Set([time]));
   const ofSeries = takesSteps ? dividing.filter((key) => !isOfTime(key)) : dividing;

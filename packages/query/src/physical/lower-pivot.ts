@@ -16,7 +16,8 @@ export const lowerPivot: PushDown = (written, wanted, lowering) => {
   if (written.kind !== 'aggregate' || !written.calls.some(({ input }) => input?.kind === 'call'))
     return undefined;
   const node = { ...written, calls: neededCalls(written, fieldsIn(wanted)) };
-  // The rows of the other values help to cut such windows, or to link them.
+  // If the aggregate needs whole groups, it cannot be split by value: the rows of the other values
+  // help to cut its windows, or to link them.
   if (needsWholeGroups(node, node.calls)) return undefined;
   const groups = filtersIntoGroups(node, lowering.exprs);
   if (groups === undefined) return undefined;
@@ -59,7 +60,7 @@ function pivotOf(
   };
 }
 
-/** The fields that the part lacks are NULL. */
+/** Lowers one part to these `fields`. Those that the part lacks are NULL. */
 function lowerPart(
   { node, tables }: Part,
   fields: readonly Expr[],

@@ -33,7 +33,9 @@ export interface QueryPlan {
   readonly memoryBudgetBytes: number;
   /** Another where clause, or another run, changes only the scan's filter and the range of a fill. */
   readonly isReusable?: true;
-  /** The planner has asked for its result, on which the meaning of the statement may depend. */
+  /**
+   * The planner has asked for this plan's result, and may have to refuse the statement without it.
+   */
   readonly isRequired?: true;
   /** A warning that does not depend on the data. */
   readonly warning?: string;
@@ -44,7 +46,10 @@ export interface QueryPlan {
 export interface SeriesCheck {
   /** The function of each call. */
   readonly names: readonly string[];
-  /** Gives a row for each series of each group, ordered by group: its keys, then each call's number of values. */
+  /**
+   * Gives a row for each series of each group, ordered by group. A row has the group's keys, and
+   * then the number of values that each call gets from that series.
+   */
   readonly plan: QueryPlan;
 }
 
@@ -69,7 +74,7 @@ interface Operator {
   readonly columns: readonly PlanColumn[];
 }
 
-/** The declared fields of an operator. */
+/** The fields that `contracts` declares for this kind of operator. */
 type Declared<Kind> = Omit<Extract<PartOperator, { kind: Kind }>, 'columns' | 'right'>;
 
 interface UnaryOperator extends Operator {
@@ -80,7 +85,7 @@ interface UnaryOperator extends Operator {
 export interface PlanTarget {
   readonly vgId: number;
   readonly fragment: Fragment;
-  /** If set, the vnode runs this, which has the fragment as its source. */
+  /** If set, the vnode runs this part, which has the fragment as its source. */
   readonly part?: PlanPart;
 }
 
@@ -112,15 +117,20 @@ export interface Values extends Operator {
   readonly cells?: readonly number[];
 }
 
-/** A leaf of a part: the rows that were sent with it, or else those of its source. */
+/**
+ * A leaf of a part. It gives the rows that were `sent` with the part or, without those, the rows of
+ * the part's fragment.
+ */
 export interface PartInput extends Operator {
   readonly kind: 'partInput';
   readonly sent: readonly Batch[] | undefined;
 }
 
 /**
- * Its input has the keys, then a label, then results, and at most one row for each group and label.
- * It returns the keys and the cells of each group, in ascending order of the keys.
+ * Turns the rows of each group into one row. The input's columns are the keys, then a label (the
+ * value that is pivoted on), then the aggregates' results, and it has at most one row for each
+ * group and label. The output has the keys and `cells` of each group, in ascending order of the
+ * keys.
  */
 export interface Pivot extends UnaryOperator {
   readonly kind: 'pivot';
@@ -128,11 +138,14 @@ export interface Pivot extends UnaryOperator {
   /** All labels that the input can have. */
   readonly labels: readonly TagValue[];
   readonly cells: readonly PivotCell[];
-  /** There is a row even if the input has none. */
+  /** The result has one row even if the input has none. */
   readonly hasOneGroup: boolean;
 }
 
-/** An input column, in the row whose label has this position in `labels`. */
+/**
+ * A result column: the value of input column `column` in the group's row with the label
+ * `labels[label]`.
+ */
 export interface PivotCell {
   readonly column: number;
   readonly label: number;
@@ -178,7 +191,7 @@ export function inputsOf(node: PhysicalNode): readonly PhysicalNode[] {
   return node.kind === 'set' ? node.inputs : [];
 }
 
-/** A node with other inputs. A chain of operators is copied only if it changes. */
+/** Applies `map` to a node's inputs. A node with a single input is copied only if that changes. */
 export function mapInputs(
   node: PhysicalNode,
   map: (input: PhysicalNode) => PhysicalNode,

@@ -54,7 +54,10 @@ export const pushAggregate: PushDown = (node, wanted, lowering) => {
   });
 };
 
-/** Vnodes go table by table, so a call needs only the value of the input that names its series. */
+/**
+ * Unpacks the value from the input of a call that `takesSeries`. Vnodes go table by table, so they
+ * do not need the series that the binder has packed with it.
+ */
 function withoutSeries(call: AggregateCall): AggregateCall {
   const { name, input } = call;
   if (findFunction(name)!.takesSeries !== true) return call;
@@ -90,7 +93,8 @@ function piecesOf(
     order.groups !== 'appearance' &&
     (window ?? interp ?? lookBack) === undefined &&
     functions.every(({ name }) => findFunction(name)!.resultOf !== undefined);
-  // The values of a few tables at a time are then turned into results.
+  // If each table is a group and the states retain values, a vnode can turn those into results a
+  // few tables at a time.
   const streamsValues =
     isByTable &&
     !isOneTable &&

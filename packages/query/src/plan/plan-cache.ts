@@ -164,7 +164,10 @@ function boundFilter(
   return columns.list.length > read.length || conditions.some(isVolatile) ? undefined : filter;
 }
 
-/** A plan with other leaves, which it takes out of `gathers` in order, and another time range. */
+/**
+ * Copies a plan with new leaves and a new time range for its fills. The leaves are removed from
+ * `gathers`, in order.
+ */
 function withGathers(
   node: PhysicalNode,
   gathers: Gather[],

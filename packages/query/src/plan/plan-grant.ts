@@ -43,7 +43,10 @@ export function planGrantCondition(
   return condition;
 }
 
-/** Evaluates each part once, since a pattern is compiled only then. */
+/**
+ * Evaluates each part of the condition once. A pattern is compiled only then, so this reveals an
+ * invalid one.
+ */
 function tryOut(condition: Condition, table: PlanTable): void {
   if (condition.kind === 'and' || condition.kind === 'or') {
     for (const part of condition.parts) tryOut(part, table);
@@ -89,7 +92,8 @@ function checkParts(part: Expression, table: PlanTable): void {
     throw refused(`${part.name} is not a tag of ${table.name}`);
   const parts = partsOf(part);
   const isText = (one: Expression): boolean => isTextType(typeOfTag(one, table) ?? SqlType.INT);
-  // Text counts as a number there, so `site = 0` would hold for every site whose name is a word.
+  // In such an operation, text is converted to a number. So `site = 0` would hold for every site
+  // whose name is a word.
   if (part.kind !== 'call' && parts.some(isText) && parts.some(isNumber))
     throw refused(`${printExpression(part)} mixes text with a number; quote the number`);
   const isTime = (one: Expression): boolean => typeOfTag(one, table) === SqlType.TIMESTAMP;

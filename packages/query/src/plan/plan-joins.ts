@@ -57,7 +57,10 @@ export function* planJoins(
   return yield* planner.plan(node, wanted);
 }
 
-/** A rollup's history reaches a join only through an aggregate below it, however few the rows are. */
+/**
+ * Whether any scan's table has rollups. The history that only a rollup keeps can reach a join only
+ * through an aggregate below that join, so such joins are planned however few their rows are.
+ */
 function readsRollups(root: LogicalNode): boolean {
   return nodesOf(root).some(
     (node) => node.kind === 'scan' && node.table.rollupIntervals !== undefined,
@@ -159,13 +162,19 @@ class JoinPlanner {
     return { ...known, isLeftSmall: true };
   }
 
-  /** A limit per key, as a lateral subquery has, returns few rows, but visits every key unless those are filtered. */
+  /**
+   * The estimated rows that a node reads, as opposed to returns. A limit per key, as in a lateral
+   * subquery, returns few rows, but visits every key unless the keys are filtered.
+   */
   #rowsReadBy(node: LogicalNode): number {
     const limit = node.kind === 'project' ? node.input : node;
     return this.#rowsOf(limit.kind === 'limit' && limit.keys.length > 0 ? limit.input : node);
   }
 
-  /** Known right rows filter the left ones of an inner join, and can be sent to the vnodes for others too. */
+  /**
+   * Replaces a small right input by its rows. In an inner join they filter the left input, and in
+   * other joins they can at least be sent to the vnodes.
+   */
   *#withSmallRight(join: JoinNode): PlanSteps<JoinNode> {
     if (isExchangeable(join)) return yield* this.#filteredBy(join, 'right');
     if (this.#tools.exprs.featureLevel < Level.planParts || keepsRightRows(join.type)) return join;

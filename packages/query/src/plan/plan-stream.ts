@@ -43,28 +43,37 @@ import { planKeys, type KeysOf } from './stream-keys.ts';
 /** The select over rows with stored times in `[from, to)`. */
 type RangeSelect = (from: number, to: number) => SelectStatement;
 
-/** Windows whose bounds follow from the rows. The rows of `selectOf` end with the window's end. */
+/**
+ * Session, state or event windows, whose bounds depend on the rows. With these, the last column of
+ * `StreamPlan.selectOf` is the window's end.
+ */
 export interface RowWindowPlan {
   readonly kind: 'session' | 'state' | 'event';
-  /** For how many ticks after its end a later row extends a window. */
+  /** A row that comes up to this many ticks after a window's end extends that window. */
   readonly gap: number;
   /**
-   * The time of each partition's last row that has a state or, for events, that meets the end
-   * condition. The partition's keys follow it.
+   * Selects the time of each partition's last row, followed by the partition's keys. For state
+   * windows only rows with a state count, and for event windows only those that meet the end
+   * condition.
    */
   readonly lastBoundOf: RangeSelect;
-  /** The start and the end of each window, without the results, which may fail. */
+  /**
+   * Selects the start and end of each window. It omits the results, since computing them may fail.
+   */
   readonly boundsOf: RangeSelect;
 }
 
-/** The selects of the time of each partition's first or last row. The partition's keys follow it. */
+/** The selects that give the time of each partition's first or last row, followed by its keys. */
 export type EdgeSelects = Readonly<Record<'first' | 'last', RangeSelect>>;
 
 /** How the rows around a window are found. */
 export interface NeighbourPlan {
-  /** For each call that reads such rows, over those in which its argument is not NULL. */
+  /**
+   * One entry for each call that reads rows outside its window. Its selects consider only the rows
+   * in which the call's argument is not NULL.
+   */
   readonly ofCalls: readonly EdgeSelects[];
-  /** Over all rows, whatever their values. */
+  /** The same selects over all rows, whatever their values. */
   readonly ofAnyRows: EdgeSelects;
 }
 
@@ -82,11 +91,11 @@ export interface StreamPlan {
   /** The tags of the target supertable. Undefined, like `partitions`, if the target is a single table. */
   readonly tags: readonly Column[] | undefined;
   readonly partitions: StreamPartitions | undefined;
-  /** Whether `create table … as select` could express its select and its table. */
+  /** Whether `create table … as select` could express this query's select and target table. */
   readonly isBasic: boolean;
   /** The number of columns in the rows of `selectOf`. */
   readonly selectWidth: number;
-  /** Undefined for intervals. */
+  /** Undefined if the query has interval windows. */
   readonly rowWindows: RowWindowPlan | undefined;
   /**
    * A call such as `last(*)` has a result per source column, so `columns` changes with the source's
@@ -95,7 +104,10 @@ export interface StreamPlan {
   readonly hasStar: boolean;
   /** Other results follow such a call, so a new source column shifts them. */
   readonly hasInnerStar: boolean;
-  /** With `rowWindows`, a window may start at any tick. */
+  /**
+   * The query's intervals. With `rowWindows`, each tick is one, since a window may start at any
+   * tick.
+   */
   readonly windows: WindowCutter;
   /** The inclusive bounds that `where` puts on stored times; undefined if unbounded. */
   readonly from: number | undefined;
@@ -106,26 +118,33 @@ export interface StreamPlan {
   readonly neighbours: NeighbourPlan | undefined;
   /** A late row changes the window of the table's next row too, however much later that is. */
   readonly looksBack: boolean;
-  /** Its result may include partial windows. */
+  /** The query's select over a time range. Its result may include partial windows. */
   readonly selectOf: RangeSelect;
   /**
-   * Like `selectOf`, for where the source has rows, whatever their values. For intervals, its columns
-   * are the window's start, a count and, if tables are the partitions, the table's name. Otherwise
-   * they are those of `lastBoundOf`.
+   * Like `selectOf`, but only finds out where the source has rows, whatever their values. For
+   * intervals, its columns are the window's start, a count and, if each table is a partition, the
+   * table's name. Otherwise they are those of `lastBoundOf`.
    */
   readonly occupiedOf: RangeSelect;
-  /** If tables are the partitions, lists the partition columns of all, also of the empty ones. */
+  /**
+   * If each table is a partition, selects the partition columns of every table, even an empty one.
+   */
   readonly tablesSelect: SelectStatement | undefined;
   /** If partitions consist of whole tables, lists the name and the keys of each table. */
   readonly membersSelect: SelectStatement | undefined;
   readonly keysOf: KeysOf;
-  /** Whether `tags` may list this name. */
+  /**
+   * Whether the query has a value for a tag of this name, so that its `tags` clause may list it.
+   */
   readonly hasTagValue: (name: string) => boolean;
 }
 
 /** What a continuous query has besides its select. */
 export interface StreamSettings {
-  /** Those of `create stream`. Without them, only the basic form is allowed. */
+  /**
+   * The clauses of `create stream`. Without them, only what `create table … as select` can express
+   * is allowed.
+   */
   readonly options?: StreamClauses | undefined;
   readonly target?: StreamTarget | undefined;
   /** If false, the results have none of the source's tags. */
@@ -284,7 +303,10 @@ function ofTimes(name: string, branch: SelectBranch, scope: Scope): Expression {
   return { kind: 'call', name, args: [columnNamed(scope.time!.name, branch)], start, end };
 }
 
-/** Counts the rows of each window. Other partitions than tables are counted together, since rows move between them. */
+/**
+ * Counts the rows of each window, per table if each table is a partition. Other kinds of partitions
+ * are counted together, since rows can move between them.
+ */
 function countingBranch(
   branch: SelectBranch,
   scope: Scope,

@@ -71,7 +71,10 @@ function* requiredRows(
   return rows;
 }
 
-/** A subquery with more rows becomes a join. A scalar one then fails only if a row reaches it. */
+/**
+ * The most rows of a subquery that are turned into constants. One with more rows becomes a join, so
+ * a scalar subquery then fails only if a row needs its value.
+ */
 function mostRowsOf({ expression, branch, place }: Found): number {
   if (expression.kind !== 'inSubquery') return 1;
   // No join can take the place of a list whose operand reads both sides of an outer join.
@@ -89,10 +92,13 @@ function namesCount(expression: Expression): number {
   return count;
 }
 
-/** Whether a list of these values might have given the select its time range, which `fill` shows. */
+/**
+ * Whether an `in` subquery, had its values been listed, might have bounded the select's time range.
+ * That range shows in the result if the select has a `fill`.
+ */
 function mayBoundTime({ expression }: Found, value: Expr): boolean {
   if (expression.kind !== 'inSubquery' || expression.op !== '=') return false;
-  // A number can be compared only with a function of the time, as in `year(ts) in (…)`.
+  // A number can bound the time only through a function of the time, as in `year(ts) in (…)`.
   return (
     value.type === SqlType.TIMESTAMP || (isNumber(value) && expression.operand.kind !== 'column')
   );

@@ -1,6 +1,7 @@
 /**
- * Functions such as `irate` and `diff` take the rows of a group as one series, as in TDengine. Where
- * a group may have several, a plan of its own counts the values of each, so that the select can warn.
+ * Functions such as `irate` and `diff` treat the rows of a group as one series, as in TDengine. If
+ * a group may have several series, a separate plan counts the values of each, so that the select
+ * can warn that it has mixed them.
  */
 import type { Batch } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
@@ -38,7 +39,7 @@ function mergingCallsOf(node: LogicalNode): MergingCalls | undefined {
 }
 
 function ofAggregate(node: AggregateNode): MergingCalls | undefined {
-  // Beside a call that looks back, a group of several series is an error.
+  // With a call that looks back, a group of several series is an error, so no warning is needed.
   if (node.lookBack !== undefined) return undefined;
   // This form of `interp` does not merge: it takes the first table that has a value.
   if (node.interp !== undefined && node.followsTables) return undefined;
@@ -49,7 +50,8 @@ function ofAggregate(node: AggregateNode): MergingCalls | undefined {
 }
 
 function ofWindow(node: WindowNode): MergingCalls | undefined {
-  // With `over`, the user has said which rows follow each other, as for `lag`.
+  // An explicit `over` needs no warning: the user has said which rows follow each other, as for
+  // `lag`.
   if (!node.dropsEmptyRows) return undefined;
   const calls = node.calls.map(({ name, args }) => ({ name, value: args[0]! }));
   return { input: node.input, keys: node.partitionBy, calls };
@@ -75,7 +77,7 @@ function checkOf(
   const counted = aggregated(found.node, named, counts);
   const ordered: AggregateNode = { ...counted, order: { ...counted.order, groups: 'ascending' } };
   const wanted = [...named.slice(0, keys.length), ...counts].map(({ field }) => field);
-  // A form such as `twa sliding` has the name of its function first.
+  // Report an internal form such as `twa sliding` by its first word, the function's SQL name.
   const names = calls.map(({ name }) => name.split(' ')[0]!);
   return { names, plan: lower(ordered, wanted) };
 }
@@ -93,7 +95,10 @@ function readsNamedTable(node: LogicalNode): boolean {
   );
 }
 
-/** Reads the result of a check's plan, up to the first group in which a call has several series. */
+/**
+ * Reads the result of a check's plan, and returns a warning at the first group in which a call has
+ * values from several series. Undefined if there is no such group.
+ */
 export async function mixedSeriesWarning(
   { names, plan }: SeriesCheck,
   batches: AsyncIterable<Batch> | Iterable<Batch>,

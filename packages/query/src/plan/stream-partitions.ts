@@ -23,8 +23,8 @@ export interface NameTemplate {
 }
 
 /**
- * The columns that follow the results in a row: the keys, the value of `subtable` if there is one,
- * and the tags other than `group_id`.
+ * Describes the columns that follow the results in each row of a partitioned query: the keys, the
+ * value of `subtable` if there is one, and the tags other than `group_id`.
  */
 export interface StreamPartitions {
   /** With `table`, each table of a supertable is a partition, and its name is the only key. */
@@ -35,7 +35,10 @@ export interface StreamPartitions {
   /** The tags of the source on which a row's partition depends. */
   readonly keyTagIds: readonly number[];
   readonly hasSubtable: boolean;
-  /** Set if `subtable` may be no more than constants around the only key. */
+  /**
+   * Set only if `subtable` is string constants around at most one other expression, and there is at
+   * most one key. That expression may then be the key itself.
+   */
   readonly template: NameTemplate | undefined;
   /** The position of `group_id` among the tags, or -1. */
   readonly groupIdAt: number;
@@ -53,11 +56,14 @@ export interface BoundPartitions extends StreamPartitions {
   /** The keys, and `subtable`. */
   readonly identity: readonly Expression[];
   readonly tags: readonly TagValueOf[];
-  /** The source's tags, if the result table has those. */
+  /** The source's tags, if the result table copies them. */
   readonly copied: readonly Column[] | undefined;
 }
 
-/** Undefined if the results go to a normal table. Without `copiesTags`, they get none of the source's tags. */
+/**
+ * Binds `partition by`, `tags` and `subtable`. Returns undefined if the results go to a normal
+ * table. Without `copiesTags`, the result tables get none of the source's tags.
+ */
 export function bindPartitions(
   form: StreamForm,
   scope: Scope,
@@ -151,7 +157,7 @@ function templateOf(subtable: Expression, isByTable: boolean): NameTemplate | un
   const parts = subtable.kind === 'call' && subtable.name === 'concat' ? subtable.args : [subtable];
   const [variable, another] = parts.filter(({ kind }) => kind !== 'string');
   if (another !== undefined) return undefined;
-  // The child table of a source table must follow from its name alone.
+  // With a partition per table, a template must give the child table's name from `tbname` alone.
   if (isByTable && (variable === undefined || !isColumn(variable, 'tbname'))) return undefined;
   const at = variable === undefined ? parts.length : parts.indexOf(variable);
   const textOf = (some: readonly Expression[]): string =>

@@ -1,4 +1,7 @@
-/** Group keys that follow from a table's tags and from buckets of time, such as `hour(ts)`, and so have one value for a stored state. */
+/**
+ * Group keys that depend only on a table's tags and on buckets of time, such as `hour(ts)`. Such a
+ * key has one value for a rollup's stored state that lies within one bucket.
+ */
 import type { AggregateFragment, Program } from '@tdnode/contracts';
 import { timeShapeOf } from '../scalar/program-shape.ts';
 import { steadyWithin } from '../scalar/time-shape.ts';

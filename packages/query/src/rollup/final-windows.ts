@@ -1,6 +1,6 @@
 import type { RollupBase } from '@tdnode/contracts';
 
-/** For a supertable or normal table, the stored time from which `keep` has removed no row. */
+/** For a supertable or normal table, the stored time before which `keep` may have removed rows. */
 export type RemovedBefore = (schemaUid: number) => number;
 
 /** What a rollup is computed from. */
@@ -11,8 +11,9 @@ export interface RollupInputs {
 }
 
 /**
- * Returns the time before which a rollup's windows are final, or -Infinity. Such a window has lost
- * some of what it was computed from, so its state is all that is known of it, and never changes.
+ * Returns the time before which a rollup's windows are final, or -Infinity. Some of the data from
+ * which a final window was computed is gone, so its stored state is all that is known of it, and
+ * never changes.
  */
 export function finalBefore(rollup: RollupInputs, removedBefore: RemovedBefore): number {
   const { sourceUid, base } = rollup;
@@ -27,7 +28,8 @@ export function finalBeforeRemoval(
 ): number {
   const rowsFrom = Math.max(rows, base?.sourceFrom ?? -Infinity);
   if (base === undefined || states === undefined) return Math.max(sourceFrom, rowsFrom);
-  // Either the raw rows or the base's states are enough for a recursive rollup.
+  // A rollup of another rollup (its base) can be recomputed from either the raw rows or the base's
+  // states, so the earlier of the two times counts.
   const statesFrom = Math.max(states, base.computedFrom);
   return Math.max(sourceFrom, Math.min(rowsFrom, statesFrom));
 }

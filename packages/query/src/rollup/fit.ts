@@ -120,7 +120,8 @@ function statesOfCall(
     const columns: StateColumns[number][] = [];
     for (const name of needs) {
       const state = states.find((one) => one.name === name && one.sourceColId === sourceColId);
-      // After a column is widened, its states keep their type until the continuous query follows.
+      // After a column is widened, the rollup's states keep the old type until its continuous query
+      // has altered them. They do not fit meanwhile.
       if (state?.type !== findFunction(name)!.result(call.type, 0).type) return undefined;
       columns.push({ colId: state.colId, type: state.type });
     }

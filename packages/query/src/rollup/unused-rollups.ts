@@ -17,7 +17,8 @@ export function noteUnusedRollups(
     const notes = candidatesFor(fragment, gather.table, environment).flatMap(
       ({ rollup, limit }) => {
         const misfit = isSkipped ? { before: Infinity, ...MISFITS.hint } : limit;
-        // A limit that lies before the query's time range does not concern it.
+        // The rollup is unusable only before `misfit.before`. That needs no note if the query
+        // starts there or later.
         if (misfit === undefined || misfit.before <= fragment.scan.from) return [];
         return [noteOf(rollup.name, misfit)];
       },

@@ -36,6 +36,7 @@ export function nearIntoScan(
       ? [{ key: { kind: 'tag', colId: source.colId, type: key.type }, values }]
       : [];
   });
+  // The scan may keep only the nearest rows if all conditions are equalities on tags or the name.
   // Any other condition may reject the nearest rows of a table, and accept farther ones.
   const { keys: equalities, rest } = joinKeysOf(join);
   const isDecided = rest.length === 0 && tagKeys.length === equalities.length;
@@ -45,7 +46,7 @@ export function nearIntoScan(
       : undefined;
   const { from, to } = offsetsOf(match);
   if (nearest === undefined && !Number.isFinite(to - from)) return join.right;
-  // A time beyond all rows has no exact range.
+  // A time outside the range of stored times is clamped, so its range would not be exact.
   if (times.some((at) => isBeyondRows(at, exprs))) return join.right;
   const groups = timesByKey(
     tagKeys.map(({ values }) => values),
@@ -98,7 +99,10 @@ function timesByKey(
   return groups.map(({ key, stored }) => ({ key, stored: Float64Array.from(stored).sort() }));
 }
 
-/** The scan that a node only renames and computes values of, unless its order or number of rows matters. */
+/**
+ * The scan below a chain of projections. Undefined if there is none, or if the scan has an order or
+ * a limit.
+ */
 function scanBelow(node: LogicalNode): ScanNode | undefined {
   if (node.kind === 'project') return canInline(node) ? scanBelow(node.input) : undefined;
   if (node.kind !== 'scan' || node.tagsOnly) return undefined;
@@ -109,7 +113,7 @@ function withScan(node: LogicalNode, scan: ScanNode): LogicalNode {
   return node.kind === 'project' ? { ...node, input: withScan(node.input, scan) } : scan;
 }
 
-/** Where a field of a node comes from in the `scanBelow` it. */
+/** The source, in the node's `scanBelow`, of one of the node's fields. */
 function sourceOf(node: LogicalNode, field: Expr): Source | undefined {
   if (node.kind !== 'project') return node.kind === 'scan' ? node.sources.get(field) : undefined;
   const output = node.outputs.find((one) => one.field === field);

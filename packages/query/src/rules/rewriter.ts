@@ -87,8 +87,8 @@ export function rewriter(exprs: Exprs, rules: Rules): (node: LogicalNode) => Log
 }
 
 /**
- * The same with all rules. Buckets become windows after the others, which then go over what that has
- * changed. The order of groups is given up last.
+ * A rewriter with all rules, in four passes: the ordinary rules, buckets into windows, the ordinary
+ * rules again for what that has changed, and last the rules that free the order of groups.
  */
 export function fullRewriter(exprs: Exprs, history: History): (node: LogicalNode) => LogicalNode {
   const rewrite = rewriter(exprs, RULES);

@@ -43,14 +43,17 @@ export class CallSplitter {
         ? this.#twice('sum', exprs.call('cast', [input], DOUBLE))
         : this.#sum(input);
       const mean = exprs.call('/', [sum, this.#count(input)], DOUBLE);
-      // The operator gives NULL for an infinite sum, which is its own mean.
+      // Division gives NULL for an infinite sum, but the mean is then that same infinity.
       return isFloatType(input.type) ? exprs.call('coalesce', [mean, sum]) : mean;
     }
     if (splits === 'sum' && !isWide) return this.#sum(input);
     return splits === 'idempotent' ? this.#twice(name, input) : undefined;
   }
 
-  /** A group with opposite infinities has values but no sum, and then there is no total either. */
+  /**
+   * The sum of the groups' sums. A group with opposite infinities has values but a NULL sum, and
+   * the total must then be NULL too.
+   */
   #sum(input: Expr): Expr {
     const exprs = this.#exprs;
     const total = this.#twice('sum', input);

@@ -13,12 +13,15 @@ import { combineIntegers } from './times.ts';
 import { BIGINT, DOUBLE, isNullLiteral, isNumber, TIMESTAMP } from './value-types.ts';
 import { monotonicIn } from './trend.ts';
 
-/** The least value is its negation, since the 64-bit integer below that stands for NULL. */
+/**
+ * The least number of ticks is `-MAX_TICKS`, since the 64-bit integer below that stands for NULL.
+ */
 const MAX_TICKS = 2n ** 63n - 1n;
 
 /**
- * Nanoseconds reach only from 1677 to 2262. A result that wrapped around would turn a bound in the far
- * past into one in the future, which every row meets.
+ * Clamps a number of ticks to 64 bits. Nanoseconds reach only from 1677 to 2262, and a result that
+ * wrapped around would turn an upper bound in the far past into one in the future, which every row
+ * meets.
  */
 function saturated(ticks: bigint): bigint {
   if (ticks > MAX_TICKS) return MAX_TICKS;

@@ -27,7 +27,7 @@ export function applyOperator(
     const dividend = typeof left === 'number' ? left : left[i]!;
     const divisor = typeof right === 'number' ? right : right[i]!;
     const remainder = dividend % divisor;
-    // Every NULL gets the same bits.
+    // Write the literal NaN, so that every NULL has the same bits.
     if (remainder === remainder) out[i] = remainder;
     else out[i] = NaN;
   }

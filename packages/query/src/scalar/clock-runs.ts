@@ -2,7 +2,7 @@ import { f64Vector, type Vector } from '@tdnode/common';
 import { MAX_MS, instantsOf, ticksPerMs } from './instants.ts';
 import type { Argument, Evaluation } from './scalar-function.ts';
 
-/** No zone changes its offset and changes it back within this time. */
+/** The longest run. No zone changes its offset and changes it back within this time. */
 const MAX_RUN_MS = 3_600_000;
 
 /**

@@ -33,7 +33,10 @@ export class RowCost {
   /** The same by tag. */
   readonly tags = new Map<number, number>();
 
-  /** Of the parts that are `onDictionaries`, only the decoding of their results counts. */
+  /**
+   * Adds a program's cost per row. For the parts that run `onDictionaries`, only the decoding of
+   * their results counts.
+   */
   addProgram(program: Program, onDictionaries?: readonly ColumnPart[]): this {
     const steps = stepsToRun(program);
     const skipped = onDictionaries && new Set(onDictionaries.flatMap(({ calls }) => [...calls]));

@@ -79,7 +79,7 @@ function ofClock(periodMs: number, unitUs: number): Field {
     const period = bucketsOnClock(time, fixedGrid(periodMs), call);
     return period && { kind: 'elapsed', period, stepMs: Math.floor(unitUs / 1000), unitUs };
   };
-  // Rows seldom share a second.
+  // Runs help only for units above a second, since rows seldom share a second.
   return { read: unitMs > 1000 ? readRuns : readRows, shapeOf };
 }
 

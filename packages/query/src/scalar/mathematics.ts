@@ -66,7 +66,7 @@ function mapPairs(
 const sameType = ([x]: readonly ValueType[]): ValueType | undefined =>
   isNumber(x!) ? typeOf(x!) : undefined;
 
-/** Whether the type lacks the opposite of its least value. */
+/** Whether negating the type's least value overflows it, as -128 does for TINYINT. */
 function hasUnmatchedLeast(type: SqlType): boolean {
   const { family, width } = sqlTypes[type];
   return family === 'signed' && width < 8;

@@ -4,7 +4,7 @@ import { findScalar } from './table.ts';
 import { UTC, steadyWithin, tickUs, type TimeShape } from './time-shape.ts';
 import { INTERVAL } from './value-types.ts';
 
-/** These hold a time in any unit from ticks up, without an overflow. */
+/** These types can hold a time in ticks, or in any coarser unit, without an overflow. */
 const WIDE_TYPES: ReadonlySet<SqlType> = new Set([
   SqlType.TIMESTAMP,
   SqlType.BIGINT,
@@ -17,7 +17,7 @@ export function timeShapeOf(program: Program): TimeShape | undefined {
   const shapes: TimeShape[] = [];
   for (const step of program.steps) {
     const shape = shapeOfStep(step, shapes, program);
-    // Every step counts towards the result.
+    // Every step contributes to the result, so one without a shape leaves the program without one.
     if (shape === undefined) return undefined;
     shapes.push(shape);
   }

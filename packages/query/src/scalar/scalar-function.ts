@@ -116,7 +116,10 @@ export interface ScalarFunction {
   readonly literalsFrom?: number;
   /** Equal arguments may give different results: calls must not be folded, shared, or kept in a cached plan. */
   readonly isVolatile?: true;
-  /** Kernels compute it on doubles, so that running it on a dictionary of numbers would save nothing. */
+  /**
+   * Kernels compute the function on doubles, so running it on a dictionary of numbers would save
+   * nothing.
+   */
   readonly isVectorized?: boolean;
   /** No row fails: at all, or with such arguments. */
   readonly neverFails?: true | ((args: readonly ArgumentType[]) => boolean);

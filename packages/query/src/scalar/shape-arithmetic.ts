@@ -1,8 +1,9 @@
 /**
- * The shapes of arithmetic on times, as in `floor(extract(epoch from ts) / 300) * 300`.
+ * The shapes (see `time-shape.ts`) of arithmetic on times, as in
+ * `floor(extract(epoch from ts) / 300) * 300`.
  *
- * A line of numbers is computed in doubles. It is cut only at whole seconds, where every
- * intermediate value is an integer, so that no rounding moves a row across a bound.
+ * Such arithmetic is computed in doubles. So buckets are recognized only if their bounds are whole
+ * seconds, where every intermediate value is an integer and no rounding moves a row across a bound.
  */
 import { MS_PER_DAY, SqlType, isFloatType } from '@tdnode/common';
 import { fixedGrid, type Buckets } from '../types/buckets.ts';
@@ -61,7 +62,11 @@ function isSameBuckets(a: Buckets, b: Buckets | undefined): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }
 
-/** The start of an hour plus its whole five minutes is the start of five minutes. */
+/**
+ * The shape of a period's start plus a rounded time within that period. For example, the start of
+ * the hour plus the minutes since then, rounded down to a multiple of five, is the start of a
+ * five-minute bucket.
+ */
 export function startPlusElapsed(
   start: TimeShape,
   elapsed: TimeShape,
@@ -83,7 +88,8 @@ const sum: ShapeRule = (call) => {
 const difference: ShapeRule = (call) => {
   const [a, b] = call.args as readonly [TimeShape, TimeShape];
   if (a.kind !== 'line' || b.kind !== 'elapsed') return shifted(a, b, -1, call);
-  // `x - x % n`. Fractions would leave rounding errors, which differ from row to row.
+  // `x - x % n` is the start of a bucket, but only if `x` is in ticks. Fractions would leave
+  // rounding errors, which differ from row to row.
   const buckets = truncatedBuckets(a, b.period.grid.widthMs);
   const isOwnRest = b.stepMs === 0 && b.unitUs === a.unitUs && isSameBuckets(b.period, buckets);
   return isOwnRest && isInTicks(a, call) ? startsOf(a, buckets) : undefined;
@@ -138,7 +144,10 @@ function flooredBuckets(line: Line, widthMs: number): Buckets | undefined {
   return bucketsOfLine(line, { grid: fixedGrid(widthMs), zone: UTC, reading: 'own offset' });
 }
 
-/** Negative numbers are rounded up, so these begin in 1970. A day allows for any zone. */
+/**
+ * Like `flooredBuckets`, for rounding towards zero. That rounds negative numbers up, so the buckets
+ * are valid only from 1970 on, with a day's margin for the offset of any zone.
+ */
 function truncatedBuckets(line: Line, widthMs: number): Buckets | undefined {
   const buckets = flooredBuckets(line, widthMs);
   return buckets && { ...buckets, fromMs: MS_PER_DAY - line.shiftMs };

@@ -1,6 +1,7 @@
 /**
- * `=`, `in` and `like` on all strings of a vector at once. One search finds the rows that have the
- * pattern's longest literal, and only those are compared or matched, if the search leaves a doubt.
+ * `=`, `in` and `like` on all strings of a vector at once. One search finds the rows that contain
+ * the pattern's longest literal. If that does not decide the result, only those rows are then
+ * compared or matched in full.
  */
 import { countWork, f64Vector, likeLiteralOf, matchesLike } from '@tdnode/common';
 import type { StrVector, Vector } from '@tdnode/common';
@@ -86,7 +87,7 @@ function anchorOf(isAtStart: boolean, isAtEnd: boolean): Anchor {
 
 function search(strings: StrVector, literal: Literal, rows: RowBits): void {
   const { offsets } = strings;
-  // With an anchor, a row costs no more than any other test, which the caller counts.
+  // An anchored search costs no more per row than any other test, and the caller counts that work.
   if (literal.anchor === 'anywhere')
     countWork(Math.ceil((offsets[rows.to]! - offsets[rows.from]!) / BYTES_PER_UNIT));
   markLiteral(strings, literal, rows);

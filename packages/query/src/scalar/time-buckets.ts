@@ -302,7 +302,11 @@ const bucketShape: ShapeRule = (call) => {
   return bucketing && startOfBucket(time, bucketing, call);
 };
 
-/** Such buckets fail no sooner than `date_trunc`. A number counts ticks, which are nanoseconds at the least. */
+/**
+ * Whether a width is at most a year. Such buckets fail no sooner than `date_trunc` does, and so
+ * count as never failing. A plain number counts ticks, and is read as the shortest ones,
+ * nanoseconds.
+ */
 function isAtMostYear(literal: TagValue): boolean {
   if (literal === null) return false;
   const { months, nanoseconds } = bucketWidth(literal, 1n);

@@ -1,8 +1,14 @@
 /**
- * How a value follows the time of its row. A function that reads or keeps such a shape declares
- * `overTime`, and so the planner finds buckets of time however they are written.
+ * A *shape* describes how the value of an expression depends on the time of its row. A function
+ * that reads or preserves a shape declares a rule in `overTime`, so the planner recognizes buckets
+ * of time however they are written.
  *
- * Shapes are exact. Wherever rounding, an overflow or a zone could make one untrue, there is none.
+ * For example, in `floor(extract(epoch from ts) / 300) * 300`, `ts` is a `Line` in ticks, `extract`
+ * makes it a line in seconds, and the division one in units of 300 s. `floor` makes that `Rising`,
+ * with buckets of five minutes, and the product only changes its unit.
+ *
+ * Shapes are exact. An expression has no shape wherever rounding, an overflow or a time zone could
+ * make it untrue.
  */
 import {
   MS_PER_DAY,
@@ -14,7 +20,10 @@ import {
 import { fixedGrid, type Buckets, type ClockReading, type Grid } from '../types/buckets.ts';
 import { US_PER_SECOND } from '../types/interval.ts';
 
-/** The time on some clock, plus `shiftMs`, in units of `unitUs`. */
+/**
+ * A value that is linear in time: the time on the clock of `zone`, plus `shiftMs`, in units of
+ * `unitUs`.
+ */
 export interface Line {
   readonly kind: 'line';
   readonly zone: string;
@@ -22,21 +31,27 @@ export interface Line {
   readonly unitUs: number;
 }
 
-/** An integer that grows from each bucket to the next: about its start plus `shiftMs`, in units of `unitUs`. */
+/**
+ * An integer that is constant within each bucket and grows from one to the next. It is roughly the
+ * bucket's start plus `shiftMs`, in units of `unitUs`.
+ */
 export interface Rising {
   readonly kind: 'rising';
   readonly buckets: Buckets;
-  /** Which start that is exactly: the instant, or the time on the zone's clock. */
+  /**
+   * Whether the value is exactly the start as an instant, exactly the start on the zone's clock, or
+   * neither.
+   */
   readonly start: 'instant' | 'local' | 'neither';
   readonly shiftMs: number;
   readonly unitUs: number;
 }
 
-/** How far a line is into its current period, in units of `unitUs`. */
+/** The time since the start of the current period, in units of `unitUs`, such as `ts % 3600000`. */
 export interface Elapsed {
   readonly kind: 'elapsed';
   readonly period: Buckets;
-  /** It is rounded down to multiples of this, or with 0 not at all. */
+  /** The value is rounded down to a multiple of this; 0 means no rounding. */
   readonly stepMs: number;
   readonly unitUs: number;
 }
@@ -47,7 +62,7 @@ export type TimeShape =
   | Rising
   | Elapsed
   | { readonly kind: 'constant'; readonly value: TagValue }
-  /** Within a table, it changes only where one of these buckets ends. */
+  /** Within a table, the value changes only where one of these buckets ends, as `year(ts)` does. */
   | { readonly kind: 'steady'; readonly buckets: readonly Buckets[] };
 
 /** A call whose arguments all have a shape. */
@@ -58,10 +73,13 @@ export interface ShapedCall {
   readonly precision: Precision;
 }
 
-/** The shape of a function's result, if more is known than that it follows from its arguments. */
+/**
+ * Gives the shape of a call's result. Undefined means that nothing is known, except that the result
+ * is determined by the arguments.
+ */
 export type ShapeRule = (call: ShapedCall) => TimeShape | undefined;
 
-/** The clock of instants. */
+/** The zone of a value that is an instant, and not a local time. */
 export const UTC = 'UTC';
 
 /** The length of a tick in microseconds. */
@@ -83,7 +101,7 @@ export function wholeMs(shape: TimeShape | undefined, precision: Precision): num
   return wide % perMs === 0n ? Number(wide / perMs) : NaN;
 }
 
-/** Whether a shape is a time in ticks, and not a number that was made of one. */
+/** Whether a shape is a time in ticks, and not in another unit such as seconds. */
 export function isInTicks(shape: TimeShape | undefined, call: ShapedCall): shape is Line | Rising {
   const isTime = shape?.kind === 'line' || shape?.kind === 'rising';
   return isTime && shape.unitUs === tickUs(call.precision);
@@ -105,7 +123,7 @@ export function steadyWithin(shape: TimeShape): readonly Buckets[] | undefined {
   }
 }
 
-/** The buckets into which the steps cut a period. */
+/** The buckets of length `stepMs` into which an `Elapsed` value divides its period. */
 export function stepsOf({ period, stepMs }: Elapsed): Buckets {
   return { ...period, grid: fixedGrid(stepMs, period.grid.offsetMs) };
 }
@@ -113,13 +131,16 @@ export function stepsOf({ period, stepMs }: Elapsed): Buckets {
 /** A grid on the clock of a zone, and how a function reads it. */
 export type Bucketing = Pick<Buckets, 'grid' | 'zone' | 'reading'>;
 
-/** The buckets of the rows' times, if a function puts a line into these. */
+/**
+ * The buckets, in terms of the rows' own times, that result from applying a `Bucketing` to a line.
+ * Undefined if they cannot be described exactly.
+ */
 export function bucketsOfLine(line: Line, { grid, zone, reading }: Bucketing): Buckets | undefined {
   const { months, widthMs, offsetMs } = grid;
   if (![months, widthMs, offsetMs].every(Number.isSafeInteger) || months + widthMs < 1)
     return undefined;
   if (zone !== UTC)
-    // A local time that is taken for an instant would get two offsets.
+    // If the line is a local time already, the function would apply a zone's offset a second time.
     return line.zone === UTC
       ? { grid, zone, reading, shiftMs: line.shiftMs, fromMs: -Infinity }
       : undefined;
@@ -152,7 +173,10 @@ export function startOfBucket(
   return { kind: 'rising', buckets, start, shiftMs: time.shiftMs, unitUs: time.unitUs };
 }
 
-/** Starts at midnights of a zone still rise as dates or local times of that zone. */
+/**
+ * The shape of a bucket's start after conversion to a date or local time of `zone`. It is still
+ * `Rising` if the starts are midnights of that same zone, and is otherwise unknown.
+ */
 export function asOtherMidnight(time: Rising, zone: string): Rising | undefined {
   const { grid, zone: own, shiftMs } = time.buckets;
   const isMidnight = grid.widthMs % MS_PER_DAY === 0 && grid.offsetMs % MS_PER_DAY === 0;

@@ -168,7 +168,7 @@ const truncationShape: ShapeRule = (call) => {
   const widthMs = wholeMs(unit, call.precision);
   const zone = constantOf(local) === 0 ? UTC.name : call.zone;
   const reading = widthMs >= MS_PER_DAY ? 'wall clock' : 'own offset';
-  // `lengthOf` takes only a double for a length.
+  // `lengthOf` ignores a unit that is not a double, such as a bigint, so `widthMs` would be wrong.
   if (typeof constantOf(unit) !== 'number') return undefined;
   return startOfBucket(time, { grid: fixedGrid(widthMs), zone, reading }, call);
 };

@@ -92,8 +92,9 @@ export function formatTrend(written: string): Trend {
 }
 
 /**
- * Letters that each pattern of a size has, in every dialect, from the finest size up. Other text
- * that has them only makes the buckets finer than they need be.
+ * Finds the buckets within which a format's output is constant. Each entry, from the finest unit
+ * up, has letters that occur in every format pattern of that unit, in any dialect; the first match
+ * decides. Literal text that has such letters only makes the buckets finer than necessary.
  */
 const PATTERN_GRIDS: readonly (readonly [letters: RegExp, grid: Grid | undefined])[] = [
   [/[SMUN]S|FF|TZ|OF/i, undefined],

@@ -101,7 +101,7 @@ function nextRepeat({ offsets, bytes }: StrVector, from: number, to: number): nu
     const start = offsets[row]!;
     const length = offsets[row + 1]! - start;
     if (length !== start - offsets[row - 1]!) continue;
-    // Sorted strings differ near their ends.
+    // Compare backwards, since neighbours in sorted strings differ near their ends.
     let at = start + length - 1;
     while (at >= start && bytes[at] === bytes[at - length]) at--;
     if (at < start) return row;

@@ -15,7 +15,7 @@ export interface KeySource {
 }
 
 const NO_ORDERS = new Int8Array(0);
-/** In place of -1, 0 or 1. */
+/** In `#orders`, marks a value that has not been compared yet. The others have -1, 0 or 1. */
 const NOT_COMPARED = 2;
 
 /** One key of the threshold. */

@@ -47,7 +47,7 @@ export const RULE_SWITCHES: ReadonlyMap<RuleName, { isOn: boolean }> = new Map(
   RULE_NAMES.map((name) => [name, { isOn: true }]),
 );
 
-/** What a rule has made, or undefined if it is turned off or has made nothing. */
+/** Returns a rule's result, or undefined if the rule is turned off. */
 export function unlessOff<Result>(name: RuleName, result: Result | undefined): Result | undefined {
   return result !== undefined && RULE_SWITCHES.get(name)!.isOn ? result : undefined;
 }

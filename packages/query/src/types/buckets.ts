@@ -11,13 +11,16 @@ export interface Grid {
   readonly offsetMs: number;
 }
 
-/** How a function applies its grid. They differ only where the zone's offset changes. */
+/**
+ * How a function applies its grid to a zone's clock. The readings differ only where the zone's
+ * offset changes. When the clock is set back, an hour is repeated, and has two *passes*.
+ */
 export type ClockReading =
-  /** It converts the bounds to instants, as `interval` does. */
+  /** The buckets' local bounds are converted to instants, as `interval` does. */
   | 'bounds'
-  /** It looks at the local time alone, so both passes of a repeated hour are in the same buckets. */
+  /** Only the local time counts, so both passes of a repeated hour are in the same buckets. */
   | 'wall clock'
-  /** It keeps the offset of each time, so the two passes stay apart. */
+  /** Each time is rounded with its own offset, so the two passes stay apart. */
   | 'own offset'
   /** A bucket begins whenever the clock shows a bound, so twice within a repeated hour. */
   | 'each pass'
@@ -31,7 +34,10 @@ export interface Buckets {
   readonly reading: ClockReading;
   /** What is added to the time before the zone's clock is read. */
   readonly shiftMs: number;
-  /** Nothing is known of earlier times, such as negative ones that a division rounds up. */
+  /**
+   * The buckets are valid only from this time on. For example, a division rounds negative times up,
+   * not down.
+   */
   readonly fromMs: number;
 }
 

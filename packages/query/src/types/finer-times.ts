@@ -15,7 +15,7 @@ const MAX_TICKS = 2n ** 63n - 1n;
 
 /** Converts times between a database's precision and the finer one of a statement. */
 export class FinerTimes {
-  /** The finer ticks in one of the database's. */
+  /** The number of finer ticks in one tick of the database. */
   readonly #factor: number;
   readonly #wanted: Precision;
   readonly #stored: Precision;
@@ -28,7 +28,10 @@ export class FinerTimes {
     this.#perSecond = ticksPerSecond(stored);
   }
 
-  /** A bound of a range as a finer stored time. One beyond all such times becomes the first or the last. */
+  /**
+   * Converts a range's bound to a finer stored time. A bound beyond the range of those times is
+   * clamped.
+   */
   bound(time: number): number {
     if (!Number.isFinite(time)) return time;
     if (this.#wanted === 'ns')
@@ -56,7 +59,7 @@ export class FinerTimes {
     return wide;
   }
 
-  /** The database's times within a range of finer ones. */
+  /** Converts a range of finer times to the database's precision, rounding both bounds inwards. */
   within({ from, to }: TimeRange): TimeRange {
     return { from: 0 - this.#atOrBefore(-from), to: this.#atOrBefore(to) };
   }

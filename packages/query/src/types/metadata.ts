@@ -53,7 +53,7 @@ export interface PlanEnvironment {
   readonly parameterTypes?: ParameterTypes;
   /**
    * Looks up a table; undefined if it does not exist. An undefined `db` means the session's
-   * database. `readers` are those of its `FromTable`.
+   * database. `readers` is the field of that name in the table's `FromTable`.
    */
   table(
     db: string | undefined,
@@ -79,7 +79,10 @@ export interface PlanEnvironment {
   readonly timeZone: TimeZone;
   /** The statement's `now`, a stored time of `precision`. */
   readonly now: number;
-  /** No row or state that the statement can read is older. Default: the longest `keep`. */
+  /**
+   * No row or rollup state that the statement can read is older than this many days. Default: the
+   * longest `keep`.
+   */
   readonly historyDays?: number | undefined;
   /** Whether the result columns of `last(*)` get the bare column names. */
   readonly keepColumnName: boolean;

@@ -57,7 +57,8 @@ export class WindowRows {
     edges: Int32Array,
   ): void {
     if (unit === 'rows' || !Number.isFinite(offset)) {
-      // As an integer, also if it is infinite.
+      // Clamp the offset to the partition's length, so that it is an integer even if it is
+      // infinite.
       const shift = Math.min(end - first, Math.max(first - end, offset + Number(isEnd))) | 0;
       for (let row = first; row < end; row++)
         edges[row] = Math.min(end, Math.max(first, row + shift));

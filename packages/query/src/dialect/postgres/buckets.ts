@@ -72,7 +72,10 @@ export function binned([written, ...values]: readonly Expr[], context: BindConte
   );
 }
 
-/** `time_bucket` with named options. Each gets the type by which `bucketed` tells it from the others. */
+/**
+ * `time_bucket` with named options. Each option is converted to the type by which `bucketed`
+ * recognizes it.
+ */
 export function bucketedByName(args: CallArguments, context: BindContext): Expr {
   const [width, value, ...options] = args.positional as [Expr, Expr, ...Expr[]];
   if (isNumberBucket(width, value)) {
@@ -123,7 +126,10 @@ export function bucketed(args: readonly Expr[], context: BindContext): Expr | un
   return bucketOnClock(zone, width, time, given, context);
 }
 
-/** A literal that starts with a digit is an origin or an offset, and so is one such as `-5 minutes`. */
+/**
+ * Whether an option of `time_bucket` is a time zone. A literal that starts with a digit is an
+ * origin or an offset instead, and so is one such as `-5 minutes`.
+ */
 export function isZone(option: Expr): boolean {
   if (option.logical !== 'unknown') return categoryOf(option) === 'text';
   return !/^\s*(?:\d|[+-][\d.]+\s*[a-z])/i.test(untypedText(option) ?? '');

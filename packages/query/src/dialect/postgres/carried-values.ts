@@ -15,7 +15,10 @@ interface Point {
   readonly value: Expr;
 }
 
-/** A bound call. `value` is over the groups, and `field` stands for the result. */
+/**
+ * A bound call of `locf` or `interpolate`. `value` is its first argument, an expression over the
+ * aggregate's rows, and `field` stands for its result.
+ */
 export type Carried = { readonly value: Expr; readonly field: Field } & (
   | { readonly name: 'locf'; readonly prev: Expr | undefined; readonly skipsNulls: boolean }
   | {
@@ -25,7 +28,7 @@ export type Carried = { readonly value: Expr; readonly field: Field } & (
     }
 );
 
-/** What binds the arguments. `bucket` has the type of the times. */
+/** The context in which the arguments are bound. Times are converted to the type of `bucket`. */
 export interface CarriedSite {
   readonly bind: (argument: Expression) => Expr;
   readonly bucket: Expr;
@@ -82,16 +85,25 @@ function fieldsOfSubquery(written: Expression): Expression[] | undefined {
   }));
 }
 
-/** The expressions that a call has from outside of the range. */
+/**
+ * The expressions in a call's `prev` and `next` arguments, which stand for rows outside the range.
+ */
 export function outerValuesOf(call: Carried): Expr[] {
   if (call.name === 'locf') return call.prev === undefined ? [] : [call.prev];
   return [call.prev, call.next].flatMap((point) => (point ? [point.time, point.value] : []));
 }
 
-/** A row of the result. It repeats a group's row, for the bucket of that or for a missing one. */
+/**
+ * A row of the gap fill's result. Each row of the aggregate is repeated, once for its own bucket
+ * and once for each missing bucket that follows it. `filled` is the bucket that this copy stands
+ * for.
+ */
 export interface FilledRow {
   readonly filled: Expr;
-  /** The bucket of the group's row; NULL if the range has no rows. Only the first row has missing buckets before it. */
+  /**
+   * The bucket of the aggregate's row that is repeated; NULL if the range has no rows. Only a
+   * group's first row is also repeated for missing buckets before it.
+   */
   readonly own: Expr;
   /** The bucket of the group's next row. */
   readonly next: Expr;
@@ -129,7 +141,7 @@ type Interpolation = Extract<Carried, { name: 'interpolate' }>;
 function leftPoint({ value, prev }: Interpolation, row: FilledRow, exprs: Exprs): Point {
   const { filled, own, first } = row;
   const isAfterOwn = exprs.call('>', [filled, own]);
-  // As for `locf`, a NULL before the range does not replace `prev`.
+  // As for `locf`, a row before the range replaces `prev` only if its value is not NULL.
   const counts = exprs.call('or', [exprs.call('>=', [own, first]), exprs.isNotNull(value)]);
   const takesOwn = prev === undefined ? isAfterOwn : exprs.call('and', [isAfterOwn, counts]);
   return chosenPoint(takesOwn, { time: own, value }, prev, exprs);

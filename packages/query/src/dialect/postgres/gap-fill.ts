@@ -150,7 +150,11 @@ export class GapFill {
     };
   }
 
-  /** The bucket after the range stands for any later one, so that the steps to those are not taken. */
+  /**
+   * Repeats each row for its own bucket and for the missing buckets that it stands for. A bucket
+   * after the range is replaced by the first such bucket, so that the sequence does not step all
+   * the way there.
+   */
   #repeated(
     input: LogicalNode,
     { own, previous, next, step }: Buckets,
@@ -175,7 +179,10 @@ export class GapFill {
     return bucketed([this.#width, value, ...this.#zone], this.#context)!;
   }
 
-  /** The calendar and changes of clocks make a bucket shorter than its width, or up to twice as long. */
+  /**
+   * The start of the next bucket. Adding the width is not enough: the calendar and clock changes
+   * can make a bucket shorter than its width, or up to twice as long.
+   */
   #bucketAfter(bucket: Expr): Expr {
     const context = this.#context;
     const { exprs } = context;
@@ -187,7 +194,7 @@ export class GapFill {
     const ifLater = (one: Expr, otherwise: Expr): Expr =>
       exprs.when(exprs.call('>', [one, bucket]), one, otherwise);
     const later = ifLater(ahead(1), ahead(2));
-    // That may have passed over a short bucket.
+    // That step may have skipped a short bucket, so check the bucket just before it.
     return ifLater(this.#bucketOf(this.#justBefore(later)), later);
   }
 

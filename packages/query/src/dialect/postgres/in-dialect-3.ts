@@ -41,7 +41,8 @@ function ofArithmetic(node: Binary, zone: TimeZone): Expression | undefined {
         'during an upgrade, only a number or a date can be subtracted from a date',
       );
     const [a, b] = [inDialect3(left, zone), inDialect3(right, zone)];
-    // A day has 23 to 25 hours, so the days are rounded, and the date is that of noon.
+    // A day has 23 to 25 hours. So a difference is rounded to whole days, and a moved date is read
+    // at noon.
     if (isDate(right)) {
       const days = build.binary(build.binary(a, op, b), '/', DAY);
       return build.cast(build.call('round', days), 'int');

@@ -10,12 +10,17 @@ import { Stretches } from './stretches.ts';
 
 /** The slot of each row of the block that is being added. */
 let rowSlots = NO_INTS;
-/** The rows that are looked up, with their windows and then their slots. */
+/**
+ * The rows whose keys are looked up, one for each run or combination, with their windows and slots.
+ */
 let firsts = NO_INTS;
 let firstWindows = NO_DOUBLES;
 let firstSlots = NO_INTS;
 
-/** Records the starts of a block's windows. It takes the place of the slots for `Stretches.cut`. */
+/**
+ * Records the starts of a block's windows. It is passed to `Stretches.cut` in place of the real
+ * slots, so the "slots" of the stretches are indexes into `starts`.
+ */
 class WindowStarts {
   starts = NO_DOUBLES;
   count = 0;
@@ -58,8 +63,9 @@ export class BlockSlots {
   }
 
   /**
-   * Returns the slot of each row of the range, which is valid until the thread's next block. Long
-   * runs are written to `runs` instead. `tableGroup` has the keys that have no vector.
+   * Returns the slot of each row of the range, valid until the thread's next block. If the keys
+   * come in long runs, it writes those to `runs` instead, and returns undefined. A key without a
+   * vector takes its value from the group `tableGroup`.
    */
   find(
     keys: readonly KeyVector[],

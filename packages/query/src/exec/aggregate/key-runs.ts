@@ -2,7 +2,10 @@ import type { KeyVector } from '../../operators/key-table.ts';
 import { sameRowsEnd } from '../../operators/vectors.ts';
 import { MIN_KEY_RUN_ROWS } from '../../tuning/thresholds.ts';
 
-/** A block may begin with this many short runs before it is judged by their length. */
+/**
+ * This many short runs are tolerated at the start of a block, before the runs' average length
+ * decides whether to go on.
+ */
 const SPARE_RUNS = 8;
 
 /** Where the current run of each key column ends. */

@@ -14,11 +14,14 @@ import type { AggregateRun } from './aggregate-run.ts';
 import { inputOf } from './block-inputs.ts';
 import { STEP_TABLES } from '../../tuning/thresholds.ts';
 
-/** By table; used within one call only. */
+/** Scratch arrays for `LatestInput`, indexed by a table's position. */
 const slots = new Int32Array(STEP_TABLES.greatest);
 const origins = new Int32Array(STEP_TABLES.greatest);
 
-/** What to ask of the vnode: a column for each call that has one. Undefined if the tables must be read. */
+/**
+ * The request for the latest values that a run needs: one column for each call that reads one.
+ * Undefined if the fast path does not apply, and the tables must be read.
+ */
 export function latestSpecOf({
   edge,
   origins,
@@ -70,7 +73,7 @@ export class LatestInput {
   /** By call. The range has the times of the values, NaN where a table has none. */
   readonly #inputs: { readonly values: Vector; readonly range: RowRange }[] = [];
 
-  /** `rows` were read with the `latestSpecOf` the run. */
+  /** `rows` must have been read with `latestSpecOf(run)`. */
   constructor(
     { calls, fragment }: AggregateRun,
     rows: LatestRows,
@@ -90,7 +93,10 @@ export class LatestInput {
     }
   }
 
-  /** Adds the tables at positions `[from, to)`, up to the first that must be read. Returns its position, or `to`. */
+  /**
+   * Adds the tables at positions `[from, to)`, but stops at the first whose latest values are
+   * unknown, and which must therefore be read. Returns that table's position, or `to`.
+   */
   add(run: AggregateRun, from: number, to: number): number {
     const times = this.#rowTimes;
     let row = from;

@@ -9,7 +9,7 @@ import { TABLE_UNITS } from '../scan/table-list.ts';
 import { keyVectors } from '../scan/table-sets.ts';
 import { STEP_TABLES } from '../../tuning/thresholds.ts';
 
-/** The memory of a table beside its key, while they are sorted. */
+/** The memory that each table takes during the sort, not counting its key. */
 const SORT_BYTES = 16;
 
 /** What the work on a set of tables needs. */
@@ -53,7 +53,8 @@ function* sort(
   for (let from = 0; from < tids.length; from += STEP_TABLES.value) {
     const step = tids.subarray(from, from + STEP_TABLES.value);
     table.groupAll(keyVectors(groupBy, step, sets), 0, step.length, groups);
-    // While all keys differ, a table's group is its position.
+    // Fewer groups than tables means that two have the same keys. Otherwise a table's group is its
+    // position.
     if (table.count < from + step.length) return undefined;
     if (!reserve(table.byteSize + table.textBytes + table.count * SORT_BYTES)) return undefined;
     if (slice.spend(step.length * TABLE_UNITS)) yield undefined;

@@ -71,7 +71,10 @@ function* runByKey(context: TableContext, memory: QueryMemory): Generator<Uint8A
   else yield* runTables(sorted, context);
 }
 
-/** Sends the states of a few tables at a time. Each is a group, so its state may be its result. */
+/**
+ * For fragments in which each table is one group. It sends the states of a few tables at a time. A
+ * state then covers its whole group (`isWhole`), so a function may send its result instead.
+ */
 function* runWholeTables(
   tables: Iterable<FilteredTable | undefined>,
   context: TableContext,
@@ -81,7 +84,8 @@ function* runWholeTables(
   context.run = new AggregateRun({ ...fragment, functions }, claim);
   for (const filtered of prefetched(tables, context)) {
     yield* runPrefetched([filtered], context);
-    // After a piece, the run has only the rest of this table, which is a piece too.
+    // If a piece of this table's state has been sent, the run has only the rest of the table. That
+    // must be sent now, and as a piece too.
     if (!context.hasSentPiece && claim.bytes < WHOLE_TABLES_BYTES.value) continue;
     yield* emitAndRestart(context, undefined, context.hasSentPiece);
     context.hasSentPiece = false;
@@ -140,7 +144,10 @@ function* runLatestOfSets(
       yield* runLatest(set.slice(from, from + STEP_TABLES.value), sets, spec, context);
 }
 
-/** Sends the latest values of many tables that are a group each. Returns false if it has sent nothing. */
+/**
+ * The fast path for latest values if there are many tables and each is its own group. Returns false
+ * if it does not apply, and has then sent nothing.
+ */
 function* tryLatestByTable(
   listed: readonly TableSet[],
   sets: TableSets,
@@ -270,13 +277,19 @@ function tryAddCount(run: AggregateRun, { table, condition }: FilteredTable, sca
 }
 
 interface TableContext {
-  /** Replaced when it is full. No generator may keep an earlier one, whose memory no longer counts. */
+  /**
+   * Replaced when it is full. No generator may keep a reference to an earlier run, whose memory is
+   * no longer charged to the query.
+   */
   run: AggregateRun;
   hasSentPiece: boolean;
   readonly scan: Scan;
   readonly slice: Slice;
   readonly finder: BlockRowsFinder;
-  /** Whether the tables come in the order of their groups, and the coordinator does not know yet. */
+  /**
+   * Whether the tables are read in the order of their groups, and the empty batch that tells the
+   * coordinator so has yet to be sent.
+   */
   isOrdered: boolean;
 }
 

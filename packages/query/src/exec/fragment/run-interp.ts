@@ -103,7 +103,7 @@ function gridOf({ points, clock }: Interpolation, times: TimeArithmetic): Grid |
     clock.months > 0
       ? addMonths(ms, number * clock.months, 'ms', zone)
       : localToUtcMs(zone, local + number * clock.days * MS_PER_DAY);
-  // A step beyond the range could also be beyond the calendar.
+  // Such a long step leaves only the first point, and adding it could overflow the calendar.
   if (step > 2 * times.between(from, to)) return { from, to, next: () => Infinity };
   return { from, to, next: (_, number) => times.fromMs(msOf(number), rest) };
 }
@@ -312,7 +312,7 @@ class Points {
   ): TagValue {
     const { mode, values, takesNearer, within = Infinity } = this.#interpolation;
     const call = this.#run.calls[index]!;
-    // `_isfilled` is the call that has a parameter.
+    // Among these calls, only `_isfilled` has a parameter.
     if (call.parameters.length > 0) return 1;
     if (call.input === TIME_INPUT) return at;
     if (mode === 'prev' || mode === 'next') {
@@ -334,7 +334,7 @@ function arithmeticOf(call: FunctionCall): TimeArithmetic {
   return timeArithmetic(precisionOfTicks(call.ticksPerSecond));
 }
 
-/** The earlier row in a tie. At least one must exist. */
+/** The row that is nearer to `at`, or the earlier one in a tie. At least one must exist. */
 function nearer(
   at: number,
   before: Sample | undefined,

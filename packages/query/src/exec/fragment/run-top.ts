@@ -30,7 +30,10 @@ const ROW_UNITS = 8;
 
 type Steps = Generator<Uint8Array | undefined>;
 
-/** The rows that are needed, if the fragment is a Top-N. A few rows in time order are one too. */
+/**
+ * The count and sort keys if the fragment is a Top-N, and otherwise undefined. Time order with a
+ * small limit counts as a Top-N too.
+ */
 export function topOf({
   top,
   order,
@@ -96,7 +99,7 @@ class TopRun {
     return { spec: this.#spec, reach: this.#isReadInOrder ? 'start' : 'all' };
   }
 
-  /** Whether the threshold rules out a block, whichever table it has. */
+  /** Whether the threshold rules out a block by its statistics alone, without knowing its table. */
   #excludes(block: BlockSummary): boolean {
     return this.#filter.excludes((key) => {
       const output = this.#fragment.outputs[key.column]!;
@@ -112,7 +115,8 @@ class TopRun {
     const bestOf = (key: SortColumn): TagValue | undefined => {
       const output = outputs[key.column]!;
       if (!isOfTable(output)) return block && bestOfBlock(key, output, block);
-      // A computed value may fail, so it is known only once the table has a row.
+      // Computing a value from the table's tags may fail, so it is done only once the table has a
+      // row.
       return output.kind === 'computed' ? values?.[key.column] : valueOfTable(output, table);
     };
     if (filter.excludes(bestOf)) return;
@@ -197,7 +201,10 @@ function isOfTable({ kind }: RowOutput): boolean {
   return kind !== 'time' && kind !== 'column';
 }
 
-/** A value that no row of the block precedes in the key; undefined without statistics. */
+/**
+ * A bound on a sort key within a block: no row of the block sorts before this value. Undefined
+ * without statistics.
+ */
 function bestOfBlock(
   key: SortColumn,
   output: RowOutput,

@@ -14,9 +14,10 @@ interface Services {
  * Measures a tree of operators from outside, for `explain analyze`.
  *
  * Operators take turns on one thread, so each moment belongs to one of them or to none. The turn
- * passes to an operator when it is asked for a batch, when its input returns one, and when its pause
- * or its wait for a vgroup ends. Once the thread's microtasks have run out, all operators wait, and
- * the time until the next turn is nobody's own.
+ * passes to an operator when it is asked for a batch, when its input returns one, and when its
+ * pause or its wait for a vgroup ends. Once the thread has no microtasks left, all operators are
+ * waiting: the plan is *suspended*, and the time until the next turn counts in no operator's
+ * `ownMs`.
  */
 export class Profiler {
   readonly #clock: Pick<Clock, 'monotonic'>;
@@ -96,7 +97,7 @@ export class Profiler {
 
   #turnTo(next: Measures): void {
     const elapsedMs = this.#lapMs();
-    // A tick that a microtask queues runs once all microtasks have.
+    // A `nextTick` callback that is queued from a microtask runs after all microtasks.
     if (this.#isSuspended) queueMicrotask(() => process.nextTick(this.suspend));
     else this.#current.ownMs += elapsedMs;
     this.#isSuspended = false;
@@ -119,7 +120,10 @@ export class Profiler {
     }
   }
 
-  /** Not a generator, which could not be closed while it waits. */
+  /**
+   * Wraps a vgroup's stream to measure the waits for it. This is not an async generator, because
+   * one could not be closed while it waits.
+   */
   #awaited(stream: AsyncIterable<Uint8Array>, own: Measures): AsyncIterable<Uint8Array> {
     const source = stream[Symbol.asyncIterator]();
     const iterator: AsyncIterator<Uint8Array> = {
@@ -132,7 +136,7 @@ export class Profiler {
   #onArrival(gather: Measures): void {
     // A batch that was requested in advance does not interrupt the operator that runs.
     if (!this.#isSuspended) return;
-    // During a pause, the plan waits for the thread's other work.
+    // While a pause is pending, the plan is waiting for the thread's other work, not for a vgroup.
     if (this.#pendingPauses === 0) gather.waitMs += this.#lapMs();
     this.#turnTo(gather);
   }

@@ -10,7 +10,7 @@ const SMALL_QUERY_BYTES = 4 * 1024 * 1024;
  * its account.
  */
 export class QueryMemory {
-  /** What operators plan with, and spill to stay within. */
+  /** The size that operators plan for. They spill to stay within it. */
   readonly budgetBytes: number;
   readonly account: Account;
   readonly #limitBytes: number;
@@ -24,7 +24,7 @@ export class QueryMemory {
     this.account = account;
   }
 
-  /** What is left of the budget. */
+  /** What is left of the whole limit, of which `budgetBytes` may be only a share. */
   get unusedBytes(): number {
     return this.#limitBytes - this.#bytes;
   }
@@ -39,7 +39,10 @@ export class QueryMemory {
     return claim;
   }
 
-  /** Changes the total by `bytes`, as `Claim.set` does, but returns the error. */
+  /**
+   * Changes the total by `bytes`. If that is refused, it returns the error that `Claim.set` would
+   * throw.
+   */
   add(bytes: number): TaosError | undefined {
     if (this.#isReleased) return undefined;
     const held = this.#bytes + bytes;

@@ -7,7 +7,7 @@ export const BLOCK_UNITS = 64;
 /** The cost of a scan step that returns no rows, such as reading an index page. */
 export const STEP_UNITS = 10_000;
 
-/** The reading of the work meter up to which its count has been spent. */
+/** The work meter's reading at the last `spend` of any slice on this thread. */
 let meteredBefore = 0;
 
 /**

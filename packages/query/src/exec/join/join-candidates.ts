@@ -13,7 +13,10 @@ import { NULL_TIME, timesOf } from '../rows/time-order.ts';
 export interface Runs {
   readonly from: Int32Array;
   readonly to: Int32Array;
-  /** If runs have gaps: the candidate of a left row that follows another, or at least `to[row]`. */
+  /**
+   * Set if not all rows of a run are candidates. Returns the left row's next candidate after
+   * `candidate`, or at least `to[row]` if there is none.
+   */
   readonly after?: (row: number, candidate: number) => number;
 }
 
@@ -87,7 +90,7 @@ export class JoinCandidates {
     const { match } = near;
     const times = this.#times;
     const own = timesOf(left.columns[near.left]!, left.rows, this.#precision);
-    // A further condition may reject the nearest rows.
+    // With a further condition the limit cannot apply yet, since that may reject the nearest rows.
     const most = (condition === undefined ? Math.min(limit, times.length) : times.length) | 0;
     if (most === 0) runs.to.set(runs.from);
     for (let row = own.indexOf(NULL_TIME); row >= 0; row = own.indexOf(NULL_TIME, row + 1))
@@ -149,7 +152,10 @@ function keepEarliest(
   }
 }
 
-/** Narrows each run to the rows that reach `first` and do not start after `last`. */
+/**
+ * Narrows each run to the right rows whose `reach` is at or after the left row's `first`, and whose
+ * start is at or before its `last`.
+ */
 function keepBetween(
   { starts, reach }: Pick<PeriodIndex, 'starts' | 'reach'>,
   first: Float64Array,

@@ -47,7 +47,10 @@ export class Probe {
   /** The cost of the condition for one pair. */
   readonly #cost = new RowCost();
   #leftRows: number;
-  /** The matches of the left row whose pairs are being decided, and whether its condition has been NULL. */
+  /**
+   * The state of the current left row: its number of matches, and whether the condition has been
+   * NULL for any of its pairs.
+   */
   #matches = 0;
   #sawNull = false;
 
@@ -90,7 +93,8 @@ export class Probe {
     left: AsyncIterable<Batch> | Iterable<Batch>,
     host: RunningHost,
   ): AsyncGenerator<Batch> {
-    // A condition that is costly for even one pair should not run where others wait for it.
+    // If even one pair is costly to test, give the host the chance to move the plan to another
+    // thread.
     host.expect?.(this.#cost.units / UNITS_PER_ROW);
     for await (const batch of left)
       for (const joined of this.#joinBatch(batch)) {
@@ -145,7 +149,9 @@ export class Probe {
       for (; row < left.rows && count < size; row++) {
         let next = from[row]!;
         const end = isDecidedByKeys ? Math.min(to[row]!, next + this.#enough) : to[row]!;
-        // A row that continues from the last round needs a last pair, which ends its matches.
+        // If the join drops unmatched rows, skip a row without candidates. The exception is a row
+        // that continues from the last round with matches: it needs one more pair, marked `isLast`,
+        // which resets `#matches`.
         if (next >= end && dropsUnmatched && (count > 0 || this.#matches === 0)) continue;
         do {
           leftRows[count] = row;
@@ -277,7 +283,9 @@ export class Probe {
     );
   }
 
-  /** Undefined `leftRows` are all of them, in their order. */
+  /**
+   * The values of column `at` for the pairs. Undefined `leftRows` means all left rows, in order.
+   */
   #column(
     at: number,
     left: Batch,

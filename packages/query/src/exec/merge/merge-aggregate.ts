@@ -145,7 +145,10 @@ export class AggregateMerger implements SlotStates {
     return this.groups.byteSize + this.#grownSlots * this.#stateBytes;
   }
 
-  /** A string of the result is a key or a retained value, so those tell how long the rows are. */
+  /**
+   * The number of rows per result batch. Every string in the result is a key or a retained value,
+   * so the sizes of those give an estimate of a row's length.
+   */
   #batchRows(columns: readonly PlanColumn[]): number {
     const declared = rowBytes(columns.filter(({ type }) => isStringType(type)));
     if (declared === 0) return batchRows(columns.length);
@@ -163,7 +166,7 @@ export class AggregateMerger implements SlotStates {
     return bytes;
   }
 
-  /** Creates the slots if needed. */
+  /** Returns the slots of the batch's rows `[from, to)`, and creates the missing ones. */
   #findSlots({ columns }: Batch, from: number, to: number): RowSlots {
     const { groupBy, window } = this.#shape;
     const slots = (rowSlots = scratchInts(rowSlots, to));
@@ -191,7 +194,7 @@ export class AggregateMerger implements SlotStates {
     bounds.ends = grown(bounds.ends, this.groups.slots, NaN);
     for (let row = from; row < to; row++) {
       const slot = slots[row]!;
-      // A window that is sent in pieces starts with the first and ends with the last.
+      // A window that is sent in pieces has the start of its first piece and the end of its last.
       if (Number.isNaN(bounds.starts[slot]))
         bounds.starts[slot] = Number(valueOf(columns[at]!, row) ?? NaN);
       bounds.ends[slot] = Number(valueOf(columns[at + 1]!, row) ?? NaN);
@@ -311,7 +314,7 @@ export class AggregateMerger implements SlotStates {
   }
 }
 
-/** The method with which an aggregator relates such windows to each other, if it has that. */
+/** The name of the optional `Aggregator` method that links these windows to their neighbours. */
 export function linkMethodOf({ overlaps }: WindowCutter): 'link' | 'linkOverlapping' {
   return overlaps ? 'linkOverlapping' : 'link';
 }

@@ -77,7 +77,10 @@ function numberedColumns({ input, keyCount }: Pivot): PlanColumn[] {
   return input.columns.with(keyCount, { name: 'label', type: SqlType.DOUBLE, bytes: 8 });
 }
 
-/** Yields all rows at once if they fit. Otherwise each piece has greater keys than the one before. */
+/**
+ * Yields the input in pieces that never split a group: all rows at once if they fit in memory, and
+ * otherwise pieces in ascending order of their keys.
+ */
 async function* wholeGroups(
   node: Pivot,
   input: AsyncGenerator<Batch>,
@@ -164,7 +167,10 @@ class GroupRows {
     this.#rows += rows;
   }
 
-  /** The row of each of these groups for the first label, then for the second, and so on. */
+  /**
+   * The row of each of these groups for the first label, then for the second label, and so on.
+   * `NO_ROW` where a group has no row with that label.
+   */
   byLabel(groups: Int32Array, labelCount: number): Int32Array {
     const rows = new Int32Array(labelCount * groups.length).fill(NO_ROW);
     for (let at = 0; at < groups.length; at++)

@@ -1,4 +1,7 @@
-/** Lets the groups of a split aggregate appear in the same order as those of a whole one. */
+/**
+ * Makes the groups of an aggregate that is split into parts appear in the same order as they would
+ * without parts. For that, each partial state says where its group first appeared.
+ */
 import {
   SqlType,
   decodeBatch,
@@ -30,7 +33,7 @@ export class FirstRows {
   readonly #host: RunningHost;
   readonly #claim: Claim;
   readonly #groups: KeyTable;
-  /** The distinct values of the columns `firstOf` in such rows. */
+  /** The distinct values that the groups' first rows have in the columns `firstOf`. */
   readonly #values: KeyTable;
   /** By group: the row's time, its number in the input, and its entry in `#values`. */
   #times = NO_DOUBLES;

@@ -54,7 +54,10 @@ async function* counted(
   }
 }
 
-/** The cuts depend only on the rows, so that another replica can continue the stream. */
+/**
+ * Combines small batches into larger ones. Where they are cut depends only on the rows, so that
+ * another replica can continue the stream.
+ */
 async function* combined(
   batches: AsyncIterable<Batch>,
   columns: readonly PlanColumn[],

@@ -20,11 +20,12 @@ export interface GroupedSlots {
 }
 
 /**
- * Adds slots to a table of keys. A slot is a pair of group and window, which is identified by its
- * start. Slots are numbered from 0 in order of appearance.
+ * A `KeyTable`, which numbers groups, extended to number slots too. A slot is a pair of a group and
+ * a window, and a window is identified by its start. Slots are numbered from 0 in order of
+ * appearance.
  */
 export class Groups extends KeyTable {
-  /** By group; -1 if it has no slot. */
+  /** The first slot created for each group; -1 if the group has none. */
   #firstSlot: Int32Array = NO_INTS;
   #slots = 0;
   #slotGroup = NO_INTS;
@@ -38,7 +39,7 @@ export class Groups extends KeyTable {
   #lastSlot = 0;
   /** The greatest slot in (group, window) order. */
   #topSlot = 0;
-  /** Whether `#topSlot` is known. Looking up many slots at once does not keep it. */
+  /** Whether `#topSlot` is valid. The methods that look up many slots at once do not update it. */
   #knowsTop = true;
 
   /** The number of slots. */
@@ -99,7 +100,7 @@ export class Groups extends KeyTable {
   /** Like `toOnlySlots`, where `list[i]` comes with the window that starts at `windows[i]`. */
   toWindowSlots(list: Int32Array, windows: Float64Array, from: number, to: number): void {
     if (countChanges(list, from, to) * MIN_GROUP_WINDOWS.value < to - from) {
-      // A group's windows follow each other, and `slot` finds those without hashing.
+      // Each group comes with a long run of windows, which `slot` finds without hashing.
       for (let i = from; i < to; i++) list[i] = this.slot(list[i]!, windows[i]!);
       return;
     }

@@ -32,7 +32,10 @@ export interface Partitions {
   readonly bounds: Uint32Array;
   /** Finds the number of a partition by its keys. */
   readonly groups: Groups;
-  /** If partitions are split: the rows that have all the neighbours that they need. */
+  /**
+   * Set if this is only a piece of a partition: the rows whose window frames lie wholly within the
+   * piece, and whose results are therefore computed from it.
+   */
   readonly complete?: readonly [from: number, to: number];
 }
 
@@ -46,7 +49,7 @@ export function bytesToArrange(batch: Batch): number {
 
 /**
  * Yields the partitions of the input, several at a time. If memory is short, or more than `maxRows`
- * wait, `split` gets the remaining rows, sorted.
+ * rows are buffered, the remaining rows are sorted and passed to `split`, if there is one.
  */
 export async function* partitionsOf<Piece = never>(
   input: AsyncIterable<Batch>,
@@ -138,7 +141,10 @@ export async function* followedBy(
   for (let step = await rest.next(); step.done !== true; step = await rest.next()) yield step.value;
 }
 
-/** Partitions are ordered by their first rows, and the sort is stable. Empties `batches`. */
+/**
+ * Arranges the rows into sorted partitions, and empties `batches`. Partitions come in order of
+ * first appearance, and the sort within each is stable.
+ */
 export async function arrange(
   batches: Batch[],
   inputColumns: readonly PlanColumn[],
@@ -165,7 +171,8 @@ export async function arrange(
   await pauseIfLarge();
   if (order.length > 0) await sortPartitions(rows, order, bounds, selection, pause);
   for (const [at, vector] of columns.entries()) {
-    // Rows that stay within their partitions keep their keys, except for the sign of a zero.
+    // If rows move only within their partitions, a string key needs no reordering. A numeric key
+    // does, since 0 and -0 are in one partition.
     if (asGiven !== undefined && keys.includes(at) && vector.kind === 'str') continue;
     columns[at] = takeRows(vector, selection);
     await pauseIfLarge();

@@ -8,7 +8,10 @@ import { sortRows } from './sort-rows.ts';
 type Host = Parameters<typeof sortRows>[2];
 
 const BY_VALUE = [{ column: 0, descending: false }];
-/** A sort pauses at least once, which is too often for many small sets. */
+/**
+ * Only one in this many pauses is taken. Each sort pauses at least once, which would be too often
+ * for many small sets.
+ */
 const SKIPPED_PAUSES = 32;
 
 /**

@@ -35,25 +35,37 @@ interface PartResults {
   readonly table: ScanTable;
   /** By the position of the step. */
   readonly steps: ReadonlyMap<number, StepResult>;
-  /** A shorter form of the program's result, found on first use. Null if it has none. */
+  /**
+   * The program's result with its runs of equal strings merged, computed on first use. Null if
+   * there is no such form.
+   */
   runs?: DistinctRuns | null;
 }
 
 /**
- * Runs the programs of one scan on its blocks. A part that depends on one coded column runs on the
- * dictionary, and its results are reused for as long as blocks share that dictionary.
+ * Runs the programs of one scan on its blocks. A part of a program that depends on one column (see
+ * `column-parts.ts`) runs on that column's dictionary, if the block has one. Its results are reused
+ * for as long as blocks share that dictionary.
  */
 export class BlockPrograms {
-  /** One entry for each part, so it is bounded by the fragment. */
+  /**
+   * The latest results of each part. The fragment's number of parts bounds the size of this map.
+   */
   #latest: Map<ColumnPart, PartResults> | undefined;
 
-  /** Whether the program is of one column, and so slow that it should run on a dictionary if there is one. */
+  /**
+   * Whether the program depends on a single column and does not consist of kernels alone, so that
+   * it is faster on the column's dictionary than on the rows.
+   */
   prefersCodes(program: Program): boolean {
     const part = wholePartOf(program);
     return part !== undefined && !part.isVectorized;
   }
 
-  /** The result with the codes of the program's only column; undefined if it has none, or there are others. */
+  /**
+   * Runs a program on the dictionary of its only column, and returns the result as a dictionary
+   * too. Undefined if that column has no dictionary, or if the program reads other columns.
+   */
   coded(program: Program, block: BlockInputs): CodedResult | undefined {
     const part = block.hasCodes ? wholePartOf(program) : undefined;
     const input = part && block.coded(part.colId);
@@ -69,7 +81,10 @@ export class BlockPrograms {
     };
   }
 
-  /** The result for each row. Its memory may be borrowed by `keeper`, if there is one. */
+  /**
+   * The result for each row. With a `keeper`, the result may lie in borrowed memory that the keeper
+   * holds; otherwise it owns its memory.
+   */
   rows(program: Program, block: BlockInputs, keeper: Temporaries | undefined): Result {
     const temporaries = new Temporaries();
     try {
@@ -85,7 +100,10 @@ export class BlockPrograms {
     }
   }
 
-  /** The results of a part for each row, by step. There are none unless they come from a dictionary. */
+  /**
+   * Runs a part on its column's dictionary, and returns its results for each row, by step. Returns
+   * none if the part is to be computed on the rows.
+   */
   #decodedResults(
     program: Program,
     part: ColumnPart,

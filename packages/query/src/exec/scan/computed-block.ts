@@ -25,7 +25,7 @@ export interface BlockContext {
   readonly spec: ScanSpec;
   readonly programs: ReadonlyMap<number, Program>;
   readonly runner: BlockPrograms;
-  /** Has the borrowed memory of the current block's computed columns. */
+  /** Holds the borrowed memory in which the current block's computed columns lie. */
   readonly keeper: Temporaries | undefined;
   /** The fragment's columns, by whose positions the filter names them. */
   readonly columns: readonly ScanColumn[];
@@ -48,7 +48,7 @@ function rowsThatPass(condition: Condition, block: ScanBlock): Uint32Array {
   return filter.selection.subarray(0, count);
 }
 
-/** Considers the rows `[from, to)`, or only those of them that are `passing`. */
+/** Throws the first failure among the rows `[from, to)`. With `passing`, only those rows count. */
 function throwFirstFailure(
   failures: Failures,
   from: number,
@@ -167,7 +167,10 @@ export class ComputedBlock implements ScanBlock {
     return result?.column;
   }
 
-  /** Throws the failure of the first row that reaches the column. */
+  /**
+   * Throws if a row for which the column has failed is needed: that is, it lies in the time range
+   * and passes the filter, with all tests of this column taken as true.
+   */
   #checkUnreached(colId: number, failures: Failures): void {
     const { spec, columns, filter: whole } = this.#context;
     const colIds = columns.map((column) => column.colId);

@@ -45,7 +45,10 @@ export class CountingScan extends ForwardingScan {
   #rows = 0;
   readonly sets = this.scan.sets && this.#countedSets(this.scan.sets);
 
-  /** Must be called by the running fragment. */
+  /**
+   * Must be called while the fragment runs, because the disk reads come from the current
+   * prefetcher.
+   */
   counts(): ScanCounts {
     const { diskBytes = 0, diskWaitMs = 0 } = currentPrefetcher() ?? {};
     return {

@@ -3,9 +3,9 @@ import { sameRowsEnd, takeRows } from '../../operators/vectors.ts';
 import { MIN_MERGED_VALUES, MIN_RUN_VALUES } from '../../tuning/thresholds.ts';
 
 /**
- * A dictionary of strings in which each run of equal values has become one. Stored dictionaries are
- * sorted, so a prefix or a field of thousands of strings has a few long runs, and a group has to
- * be looked up only for each run.
+ * A dictionary of strings in which each run of equal values is merged into one value. Stored
+ * dictionaries are sorted, so a function such as a prefix turns thousands of strings into a few
+ * long runs. A group then has to be looked up only once for each run.
  */
 export class DistinctRuns {
   readonly #values: Vector;
@@ -21,7 +21,7 @@ export class DistinctRuns {
 
   /** Undefined if the dictionary is short, or would not become far shorter. */
   static of(values: Vector, size: number): DistinctRuns | undefined {
-    // A number is looked up as fast as it is compared.
+    // Merging numbers would gain nothing: looking one up is as fast as comparing it.
     if (values.kind !== 'str' || size < MIN_MERGED_VALUES.value) return undefined;
     const vectors = [values];
     const firsts: number[] = [];

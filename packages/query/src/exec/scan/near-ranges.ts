@@ -24,7 +24,7 @@ export class NearRanges {
     this.to = new Float64Array(to);
   }
 
-  /** Whether a block may have rows in the ranges. It is not read. */
+  /** Whether a block may have rows in the ranges, judged by its first and last time alone. */
   overlaps({ tsFirst, tsLast }: ScanBlock): boolean {
     return this.from[lowerBound(this.to, tsFirst, 0, this.to.length)]! <= tsLast;
   }
@@ -55,7 +55,7 @@ export class NearRanges {
   }
 }
 
-/** Used within one call only. */
+/** Scratch space for `NearRanges.select`. */
 let selection = new Uint32Array(0);
 const gatherer = new Gatherer();
 
@@ -82,7 +82,10 @@ export class NearSearch {
     for (const group of near.groups) this.#groups[this.#keys.group(group.key)] = group;
   }
 
-  /** Returns 'all' if the table has too few rows for ranges to be of use. */
+  /**
+   * The ranges in which a table's rows are needed. Returns 'none' if no left row has the table's
+   * key, and 'all' if the table has too few rows for ranges to be of use.
+   */
   rangesOf(table: ScanTable, scan: Scan): NearRanges | 'none' | 'all' {
     const key = this.#near.keys.map((one) =>
       one.kind === 'tag' ? table.tag(one.colId) : encoder.encode(table.name),
@@ -96,8 +99,9 @@ export class NearSearch {
   }
 
   /**
-   * Cuts each range after its nearest rows, by reading the table away from the left times. Its first
-   * step opens the cursor, so that one which the caller has just opened sees the same rows.
+   * Shrinks each range to the rows that are nearest to its left time. It counts them by reading the
+   * table in the direction of the search: backwards if the last rows are wanted. The generator's
+   * first step opens its cursor, so a cursor that the caller has just opened sees the same rows.
    */
   *narrow(
     ranges: NearRanges,
@@ -134,7 +138,10 @@ export class NearSearch {
   }
 }
 
-/** Takes the blocks of a table in the direction of the search. The ranges get their rows in that order too. */
+/**
+ * Shrinks each range to its first or last `count` rows. It takes a table's blocks in the direction
+ * of the search, and finishes the ranges in that order too.
+ */
 class Narrowing {
   readonly #ranges: NearRanges;
   readonly #isBackwards: boolean;
@@ -176,7 +183,7 @@ class Narrowing {
     for (let i = this.#next; i >= 0 && i < missing.length; i += this.#step, visited++) {
       const begin = this.#isBackwards ? 0 : lowerBound(times, from[i]!, 0, rows.count);
       const end = this.#isBackwards ? upperBound(times, to[i]!, 0, rows.count) : rows.count;
-      // The other ranges begin even farther on.
+      // The block has no row for this range, and so none for the later ranges of the search.
       if (begin === end) break;
       if (end - begin < missing[i]!) {
         missing[i]! -= end - begin;

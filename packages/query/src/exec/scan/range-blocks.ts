@@ -26,7 +26,10 @@ export class RangeBlocks {
     this.#lastTime = lastTime;
   }
 
-  /** Goes on to a range after all earlier ones. */
+  /**
+   * Moves on to a range that follows all earlier ones. The first ranges each get a cursor; after
+   * `MAX_RANGE_CURSORS`, one cursor serves all the rest.
+   */
   begin({ from, to }: TimeRange): void {
     if (this.#cursors > MAX_RANGE_CURSORS.value) return;
     const isLast = ++this.#cursors > MAX_RANGE_CURSORS.value;

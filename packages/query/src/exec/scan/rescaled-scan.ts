@@ -29,7 +29,10 @@ import { ForwardingScan } from './forwarding-scan.ts';
 export class RescaledScan extends ForwardingScan {
   readonly #times: FinerTimes;
   readonly #timeTags: readonly number[];
-  /** The supertable that has those tags. The states of its rollups have others with the same ids. */
+  /**
+   * The supertable that has the `timeTags`. The tables of its rollups' states have other tags with
+   * the same ids, which must not be converted.
+   */
   readonly #supertableUid: number | undefined;
 
   constructor(scan: Scan, { stored, wanted, timeTags }: Rescaling, tables: TableSelector) {
@@ -49,7 +52,7 @@ export class RescaledScan extends ForwardingScan {
       yield* this.scan.childTables(supertableUid, tests);
       return;
     }
-    // The index of a tag has the stored values.
+    // Tests of time tags cannot use the tag index, which has the unconverted values.
     const usable = tests?.filter(({ colId }) => !this.#timeTags.includes(colId));
     for (const table of this.scan.childTables(supertableUid, usable))
       yield this.#withFinerTags(table);
@@ -91,7 +94,9 @@ export class RescaledScan extends ForwardingScan {
     return this.scan.countRows(storedTable(table), range.from, range.to);
   }
 
-  /** `needsRows` would be shown the stored times. */
+  /**
+   * The spec for the wrapped scan. It drops `needsRows`, which would be given unconverted times.
+   */
   #storedSpec(spec: ScanSpec): ScanSpec {
     return { ...spec, ...this.#times.within(spec), needsRows: undefined };
   }

@@ -17,8 +17,8 @@ import { ForwardingScan, withOwnBatches } from './forwarding-scan.ts';
 import { SHORT_PATTERN_BYTES } from '../../tuning/thresholds.ts';
 
 /**
- * Up to this much work per byte of stored strings, a fragment costs little more than decoding them
- * does, and blocks are not decoded to find their lengths.
+ * Work of up to this many units per byte of stored strings is ignored. It costs little more than
+ * decoding the strings, which would be needed just to find their lengths.
  */
 const CHEAP_UNITS = 2 * READ_UNITS;
 
@@ -90,7 +90,10 @@ class ShortBlocks extends ForwardingScan {
     this.#columns = columns;
   }
 
-  /** The most rows of a block to evaluate at a time. Each takes `tagUnits` for the table's tags. */
+  /**
+   * The most rows of a block to evaluate at a time. `tagUnits` is the work per row on the table's
+   * tags.
+   */
   #maxRowsOf(block: ScanBlock, colIds: readonly number[], tagUnits: number): number {
     const { rows } = block;
     const dictionaryOf = (colId: number): CodedColumn | undefined =>

@@ -90,7 +90,10 @@ class SetBuilder {
     return this.#tids.length;
   }
 
-  /** Adds those that pass, from position `from` on until the slice is used up. Returns the next position. */
+  /**
+   * Adds the tables that pass the filter, from position `from` on, until the time slice is used up.
+   * Returns the next position.
+   */
   add(tids: Uint32Array, from: number, slice: Slice): number {
     let at = from;
     if (!this.#testsTags) {

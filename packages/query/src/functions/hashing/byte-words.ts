@@ -46,7 +46,7 @@ export function haveSameBytes(
   return difference === 0;
 }
 
-/** The two ranges must be apart, or the very same. */
+/** Copies `length` bytes. The two ranges must not overlap, unless they are identical. */
 export function copyBytes(
   source: DataView,
   from: number,

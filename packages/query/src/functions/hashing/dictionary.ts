@@ -6,7 +6,10 @@ import { firstBucket, nextBucket, withEntry } from './hash-buckets.ts';
 /** The most rows that `numbers` takes at once. */
 export const LOOK_UP_ROWS = 512;
 
-/** The base of a `digits` value: a digit for each byte, and 0 beyond the string's end. */
+/**
+ * The base of the numbers that `digits` returns. A digit is a byte plus 1, or 0 beyond the string's
+ * end.
+ */
 export const DIGIT_BASE = 257;
 const DIGITS = 6;
 
@@ -46,7 +49,8 @@ export class Dictionary {
 
   /** The number of `source[from, to)`. A new string is copied if `adds` is set, and is otherwise -1. */
   number(source: Uint8Array, from: number, to: number, adds: boolean): number {
-    // A copy behind the last string costs less than a view of the source.
+    // Copying the bytes to the free end of the buffer costs less than creating a view of the
+    // source.
     const start = this.#reserve(to - from);
     const end = start + to - from;
     const bytes = this.#bytes;
@@ -118,7 +122,7 @@ export class Dictionary {
     };
   }
 
-  /** Part `depth` of a string, as a number that sorts like the bytes. */
+  /** The six bytes of a string from `6 * depth` on, as a number that sorts like those bytes. */
   digits(id: number, depth: number): number {
     const from = this.#starts[id]! + depth * DIGITS;
     const end = this.#starts[id + 1]!;

@@ -189,7 +189,10 @@ const add: ScalarFunction = {
   },
 };
 
-/** A fixed interval times a count of minutes, say, is a time that has elapsed. Its shape counts ticks. */
+/**
+ * The shape of an interval times a count. If the interval is the count's unit, as one minute is for
+ * a count of minutes, the product is the same elapsed time, in ticks.
+ */
 const productShape: ShapeRule = (call) => {
   const packed = constantOf(call.args[0]);
   const count = call.args[1]!;

@@ -92,7 +92,10 @@ const localShape: ShapeRule = (call) => {
   return time.zone === UTC.name && time.shiftMs === 0 ? { ...time, zone } : undefined;
 };
 
-/** The local starts of buckets stay in order as instants, wherever windows can follow those buckets. */
+/**
+ * The shape of a conversion from local time to instant. Local starts of buckets stay in order as
+ * instants, wherever interval windows can reproduce those buckets.
+ */
 const instantShape: ShapeRule = (call) => {
   const { args, zone } = call;
   const [time, named] = args;
@@ -321,7 +324,8 @@ function microsOf(hour: number, minute: number, second: number): number | undefi
 export const timeArithmetic: readonly ScalarFunction[] = [
   { ...conversion('pg local', localMs, { within: 'always' }), overTime: localShape },
   {
-    // A skipped hour steps back, but midnights stay in order.
+    // Not monotonic in general, since the result steps back after a skipped hour. Dates stay in
+    // order.
     ...conversion('pg instant', localToLaterUtcMs, ([local]) =>
       local!.logical === 'date' ? 'monotonic' : 'none',
     ),

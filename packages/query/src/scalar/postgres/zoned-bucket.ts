@@ -1,9 +1,11 @@
 /**
- * The start of a bucket of `time_bucket` with a zone. The binder computes it on the zone's clock, and
- * this function finds the instant: the latest one that is not after the row.
+ * The start of a bucket of `time_bucket` with a zone. The binder computes that start as a local
+ * time, and this function converts it to an instant: the latest one that is not after the row's
+ * time.
  *
  * Where clocks go back, a local start that occurs twice begins two buckets, so an hourly total has
- * both hours. A width of a day or more has only the later one, as in TimescaleDB.
+ * both hours. With a width of a day or more, only the later occurrence begins one, as in
+ * TimescaleDB.
  */
 import { MS_PER_DAY, localToLaterUtcMs, type TimeZone } from '@tdnode/common';
 import { bucketWidth, NS_PER_DAY, type BucketWidth } from '../bucket-width.ts';
@@ -14,12 +16,15 @@ import { fixedBuckets } from '../time-buckets.ts';
 import { UTC, isInTicks, type ShapeRule } from '../time-shape.ts';
 import { INTERNAL } from './internal.ts';
 
-/** Whether a width's buckets are so long that a repeated hour does not make two of one. */
+/** Whether a width is a day or more, so that a repeated hour does not split a bucket in two. */
 export function isLongWidth({ months, nanoseconds }: BucketWidth): boolean {
   return months > 0 || nanoseconds >= NS_PER_DAY;
 }
 
-/** Overwrites the times with the starts of short buckets, which lie on a grid at some offset of the zone. */
+/**
+ * For widths below a day: overwrites each time with the start of its bucket. The buckets lie on a
+ * fixed grid, which is aligned by one of the zone's offsets.
+ */
 function shortBuckets(width: bigint, times: Instants, starts: Instants, rows: Evaluation): void {
   const { from, to, zone } = rows;
   const lastTick = ticksPerMs(rows) - 1;
@@ -28,11 +33,13 @@ function shortBuckets(width: bigint, times: Instants, starts: Instants, rows: Ev
     const localStart = starts.ms[row]!;
     if (Number.isNaN(time + localStart)) continue;
     const ownOffset = zone.offsetMs(time);
-    // This differs if the clocks have changed since the bucket began, and its grid then applies.
+    // This differs from `ownOffset` if the clocks have changed since the bucket began. The grid of
+    // the start's offset then applies.
     const startOffset = zone.offsetMs(localStart - ownOffset);
     starts.ms[row] = localStart - startOffset;
     if (startOffset <= ownOffset) continue;
-    // The clocks have gone back. No bucket has begun since, but some may have during the first pass.
+    // The clocks have gone back, and no bucket has begun since. But some may have begun during the
+    // first pass of the repeated hour, so take the bucket of the last instant before the change.
     times.ms[row] = lastMsAt(zone, startOffset, localStart - ownOffset, time);
     times.ticks[row] = lastTick;
   }
@@ -50,7 +57,10 @@ function lastMsAt(zone: TimeZone, offsetMs: number, from: number, to: number): n
   return low;
 }
 
-/** Overwrites the times with the starts of long buckets: their own or, until that has come, the previous one. */
+/**
+ * For widths of a day or more: overwrites each time with the start of its bucket. If that start is
+ * still in the future, as it can be in a repeated hour, the previous bucket's start is used.
+ */
 function longBuckets(
   times: Instants,
   starts: Instants,
