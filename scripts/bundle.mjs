@@ -55,7 +55,7 @@ const common = {
   bundle: true,
   metafile: true,
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   logLevel: 'warning',
 };
 // CommonJS, because V8's code cache can be kept only for scripts.

@@ -1,5 +1,5 @@
 // Module hooks that load the packages' source. Types are replaced with spaces, so positions stay and need no source map.
-// Node.js does this itself from 22.18 on, but without a cache, and the project also runs on 20.
+// Node.js can do this itself, but would repeat the work in every process, where these hooks keep a cache.
 import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -49,12 +49,6 @@ export function resolve(specifier, context, nextResolve) {
   if (packageUrls.has(specifier)) return { url: packageUrls.get(specifier), shortCircuit: true };
   const conditions = ['source', ...context.conditions];
   const found = nextResolve(specifier, { ...context, conditions });
-  // Hooks on a thread of their own get a promise.
-  if (found instanceof Promise) return found.then((one) => remember(specifier, one));
-  return remember(specifier, found);
-}
-
-function remember(specifier, found) {
   packageUrls.set(specifier, found.url);
   return found;
 }

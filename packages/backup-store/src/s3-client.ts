@@ -70,8 +70,6 @@ const lookupLocalhost: LookupFunction = (_name, options, callback) =>
 function newClient(settings: BucketSettings, forcePathStyle: boolean): S3Client {
   const { endpoint, region, credentials } = settings;
   const isLocal = endpoint !== undefined && new URL(endpoint).hostname === 'localhost';
-  // The client's version is pinned, so its notice about the Node.js versions of later ones does not concern operators.
-  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true';
   return new S3Client({
     ...(endpoint === undefined ? {} : { endpoint }),
     forcePathStyle,

@@ -10,7 +10,7 @@ import {
 import { ErrorCode } from '@tdnode/common';
 import { startDnode } from '@tdnode/testcluster';
 import { until } from '@tdnode/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 
 const T0 = Date.UTC(2024, 0, 1);
@@ -120,7 +120,7 @@ describe('parameters', () => {
     );
     const unit = fc.constantFrom(...'\'"`\\?;()%_nx \n\0é', '--', '/*', '*/', 'null', ' or 1=1');
     let i = 0;
-    const property = fc.asyncProperty(fc.string({ unit }), async (text) => {
+    const property = fc.property(fc.string({ unit }), async (text) => {
       const ts = T0 + ++i;
       await own.execute(
         `/* it's ? */ insert into ${table}_${i} using ${table} tags (?) values (?, ?, '?') -- ?`,

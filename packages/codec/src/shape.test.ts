@@ -3,7 +3,7 @@
  * message.
  */
 import { TaosError } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { list, recursive } from './containers.ts';
 import { decode, encode } from './encode.ts';
@@ -76,8 +76,8 @@ const anyCommands: fc.Arbitrary<Command[]> = fc.array(
   { maxLength: 20 },
 );
 
-test('values round-trip, and blobs are 8-byte aligned', () => {
-  fc.assert(
+test('values round-trip, and blobs are 8-byte aligned', async () => {
+  await fc.assert(
     fc.property(anyCommands, (values) => {
       const back = decode(commands, encode(commands, values));
       expect(back).toEqual(values);
@@ -108,8 +108,8 @@ test('a truncated message, or one with a trailing byte, is rejected', () => {
   expect(() => decode(commands, new Uint8Array([...whole, 0]))).toThrow(TaosError);
 });
 
-test('arbitrary bytes give a value or a TaosError, and a false length allocates nothing', () => {
-  fc.assert(
+test('arbitrary bytes give a value or a TaosError, and a false length allocates nothing', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       try {
         decode(commands, bytes);

@@ -1,6 +1,6 @@
 import { CorruptionError, SqlType, type Column, type TagValue } from '@tdnode/common';
 import { pageDump } from '@tdnode/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeChanges, encodeChanges, joinChanges, type Change } from './changes.ts';
 
@@ -45,8 +45,8 @@ const decodeWhole = (payload: Uint8Array): Change[] =>
 
 const some = fc.array(change, { maxLength: 5 });
 
-test('changes round-trip, and joined payloads decode as one', () => {
-  fc.assert(
+test('changes round-trip, and joined payloads decode as one', async () => {
+  await fc.assert(
     fc.property(some, some, (changes, more) => {
       const payload = encodeChanges(changes);
       expect(decodeWhole(payload)).toEqual(changes);

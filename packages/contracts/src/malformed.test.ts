@@ -5,7 +5,7 @@
  */
 import { decode, encode } from '@tdnode/codec';
 import { ErrorCode, TaosError } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { allCalls } from './fingerprint.ts';
 import { BUILD_LEVEL } from './levels.ts';
@@ -44,8 +44,8 @@ const bodies = fc.oneof(
     }),
 );
 
-test.each(allCalls.map((call) => [call.name, call] as const))('%s', (_name, { request }) => {
-  fc.assert(
+test.each(allCalls.map((call) => [call.name, call] as const))('%s', async (_name, { request }) => {
+  await fc.assert(
     fc.property(bodies, (body) => {
       try {
         decode(request, body, BUILD_LEVEL);

@@ -1,5 +1,5 @@
 import { CorruptionError, SqlType, type TagValue } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeChanges, encodeChanges } from './changes.ts';
 import { isNullAt, valueAt } from './encoded-tags.ts';
@@ -18,9 +18,9 @@ const table = fc.record({
   tags: fc.array(tag),
 });
 
-test('tables that are read in place have the names, values and tag hashes of the decoded ones', () => {
+test('tables that are read in place have the names, values and tag hashes of the decoded ones', async () => {
   const type = fc.constantFrom(SqlType.FLOAT, SqlType.DOUBLE);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(table), type, (tables, type) => {
       const rows = EncodedTables.of(tables).rows();
       for (const { uid, name, tags } of tables) {

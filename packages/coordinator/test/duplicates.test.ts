@@ -3,7 +3,7 @@ import { ErrorCode, SqlType, f64Vector, type SqlDialect } from '@tdnode/common';
 import { Level, type RowSet } from '@tdnode/contracts';
 import { DirectServer } from '@tdnode/testcluster';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 
 const NOW = Date.UTC(2024, 5, 1);
@@ -153,7 +153,7 @@ async function storedLines(server: DirectServer): Promise<string[]> {
 
 test('each row is resolved by the rule of its own write, for good', async () => {
   const steps = fc.array(anyStep, { minLength: 30, maxLength: 40 });
-  const property = fc.asyncProperty(anyUpdate, steps, async (created, all) => {
+  const property = fc.property(anyUpdate, steps, async (created, all) => {
     const fs = new MemoryFileSystem();
     const model = new Model();
     model.update = created;

@@ -45,7 +45,9 @@ const CHANGES = [
 ];
 
 describe.each([2, 3, 4, 15])('dialect %i', (dialect) => {
-  beforeAll(async () => void (await run(`set dialect=${dialect}`)));
+  beforeAll(async () => {
+    await run(`set dialect=${dialect}`);
+  });
 
   test.each([
     ["tbname = 'SN1'", 'SN1'],

@@ -744,7 +744,9 @@ describe('a limited token', () => {
 
   test("of root's has none of root's rights", async () => {
     const [[secret]] = await root.run('create token gateway from user root for insert');
-    onTestFinished(async () => void (await root.run('drop token gateway')));
+    onTestFinished(async () => {
+      await root.run('drop token gateway');
+    });
     const token = new Login(dnode, 'root', secret);
     await token.run(`insert into n1 values (${T + 1}, 4)`);
     for (const text of [
@@ -807,7 +809,9 @@ describe('a new user', () => {
 
   test("gets the cluster's default", async () => {
     await root.run('alter cluster newUserPrivilege none');
-    onTestFinished(async () => void (await root.run('alter cluster reset newUserPrivilege')));
+    onTestFinished(async () => {
+      await root.run('alter cluster reset newUserPrivilege');
+    });
     expect(await root.ask(`create user u pass '${PASSWORD}'`)).toMatchObject({
       code: 0,
       warning: '',

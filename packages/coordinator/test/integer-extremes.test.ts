@@ -3,7 +3,7 @@ import { errorMessageOf, type SqlDialect } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
 import { DirectServer, copyFiles } from '@tdnode/testcluster';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 
 const NOW = Date.UTC(2024, 0, 1);
@@ -109,7 +109,7 @@ test.each([
         await rowsOf(sql.replace('@', 'wide')),
       );
   };
-  for (const [i, step] of fc.sample(anyStep, { seed: update, numRuns: 40 }).entries()) {
+  for (const [i, step] of (await fc.sample(anyStep, { seed: update, numRuns: 40 })).entries()) {
     const text = 'sql' in step ? step.sql : step.lines.join('\n');
     for (const table of ['narrow', 'wide']) {
       const own = text.replaceAll('@', table);

@@ -376,7 +376,12 @@ export class Dnode {
     const replication = async (): Promise<void> => this.#replication.requireOpen();
     return checkReadiness([
       ...engines,
-      { name: 'the mnode', probe: async () => void (await this.#mnodes.user(ROOT)) },
+      {
+        name: 'the mnode',
+        probe: async () => {
+          await this.#mnodes.user(ROOT);
+        },
+      },
       { name: 'replication', probe: replication },
       ...others,
     ]);

@@ -10,7 +10,7 @@ import { healthRoutes, type ReadyProbe } from './routes/health.ts';
 import { metricsRoute, type MetricsSource } from './routes/metrics-route.ts';
 import { refuse, refusePlain } from './responses/refusal.ts';
 import { RestApi, type RestApiOptions } from './routes/rest-api.ts';
-import { RestRequest } from './requests/rest-request.ts';
+import { RestRequest, asksForWebSocket } from './requests/rest-request.ts';
 import { RestResponse } from './connections/rest-response.ts';
 import { LazyApp } from './lazy-app.ts';
 import { sqlRecorder } from './requests/record-sql.ts';
@@ -82,6 +82,7 @@ export class RestServer {
       {
         IncomingMessage: RestRequest,
         ServerResponse: RestResponse,
+        shouldUpgradeCallback: asksForWebSocket,
         headersTimeout,
         requestTimeout,
         keepAliveTimeout: KEEP_ALIVE_MS,

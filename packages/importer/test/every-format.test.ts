@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { row, styled, workbookOf } from '../src/testing/workbooks.ts';
 import { openSite } from './import-site.ts';
@@ -127,9 +127,9 @@ async function parquetOf(columns: readonly Column[]): Promise<Uint8Array> {
 const WRITERS = { csv: csvOf, json: jsonOf, xlsx: xlsxOf, parquet: parquetOf };
 
 test.each([1, 2, 3, 4])('seed %i', async (seed) => {
-  const [table] = fc.sample(anyTable, { seed, numRuns: 1 }) as [Column[]];
+  const [table] = (await fc.sample(anyTable, { seed, numRuns: 1 })) as [Column[]];
   const all = [TIME, ...table];
-  const orders = fc.sample(fc.shuffledSubarray(all, { minLength: all.length }), {
+  const orders = await fc.sample(fc.shuffledSubarray(all, { minLength: all.length }), {
     seed,
     numRuns: FILES,
   });

@@ -50,8 +50,12 @@ export async function openSite() {
       nowMs: dnode.clock.now(),
       maxWriteBytes: 2000,
       database: {
-        createDatabase: async (sql) => void (await client.execute(sql)),
-        execute: async (sql) => void (await client.execute(sql)),
+        createDatabase: async (sql) => {
+          await client.execute(sql);
+        },
+        execute: async (sql) => {
+          await client.execute(sql);
+        },
         write: async (rows) => (await client.importRows(rows))!,
         async query(sql) {
           const { columns, rows } = await collectRows(await client.execute(sql));

@@ -40,7 +40,9 @@ beforeAll(async () => {
   await sql(dnode, "create user reader pass 'x'");
   await sql(dnode, 'grant read on d.* to reader');
 });
-beforeEach(async () => void (await post('/write?db=d&precision=s', LINES)));
+beforeEach(async () => {
+  await post('/write?db=d&precision=s', LINES);
+});
 
 test.each([
   ['delete from cpu where time < @2', 'cpu a23 b23|cpu2 a1|mem a1'],

@@ -1,5 +1,5 @@
 /** Each kernel for integers gives what a plain loop gives. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CHUNK_VALUES, MINI_BLOCK, type Chunk } from './chunk.ts';
 import { borrowVector, returnVector } from './instance.ts';
@@ -36,13 +36,13 @@ test('this machine runs the vector instructions', () => {
   expect(ownChunk()).toBeInstanceOf(SimdChunk);
 });
 
-test('unpack reads mini-blocks of every width', () => {
+test('unpack reads mini-blocks of every width', async () => {
   const blocks = CHUNK_VALUES / MINI_BLOCK;
   const anyWidths = fc.array(fc.integer({ min: 0, max: 32 }), {
     minLength: blocks,
     maxLength: blocks,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(counts, anyWidths, fc.nat(), (count, widths, seed) => {
       const widthAt = (i: number): number => widths[Math.floor(i / MINI_BLOCK)]!;
       const values = randomIntegers(count, seed, widthAt);
@@ -60,8 +60,8 @@ test('unpack reads mini-blocks of every width', () => {
   );
 });
 
-test('addUp makes running sums modulo 2³²', () => {
-  fc.assert(
+test('addUp makes running sums modulo 2³²', async () => {
+  await fc.assert(
     fc.property(integers, fc.integer(), fc.boolean(), (deltas, start, isZigzag) => {
       let sum = start;
       const signed = (x: number): number => (x % 2 === 0 ? x / 2 : -(x + 1) / 2);
@@ -76,14 +76,14 @@ test('addUp makes running sums modulo 2³²', () => {
   );
 });
 
-test('toDoubles scales a part, in the memory of the kernels or elsewhere', () => {
+test('toDoubles scales a part, in the memory of the kernels or elsewhere', async () => {
   const scalings = fc.record({
     origin: fc.constantFrom(0, -77, 2 ** 31, -(2 ** 40), 2 ** 53 - 2 ** 32),
     by: fc.constantFrom(1, 0.1, 1000),
     isFloat: fc.boolean(),
   });
   const borrowed = borrowVector()!;
-  fc.assert(
+  await fc.assert(
     fc.property(integers, scalings, fc.nat(), (values, scaling, cut) => {
       const { origin, by, isFloat } = scaling;
       const from = cut % values.length;
@@ -106,8 +106,8 @@ test('toDoubles scales a part, in the memory of the kernels or elsewhere', () =>
   returnVector(borrowed);
 });
 
-test('testRange sets the bits of the integers in a range, and no others', () => {
-  fc.assert(
+test('testRange sets the bits of the integers in a range, and no others', async () => {
+  await fc.assert(
     fc.property(integers, fc.nat(), fc.nat(), (values, a, b) => {
       const ends = [values[a % values.length]!, values[b % values.length]!];
       const [low, high] = [Math.min(...ends), Math.max(...ends)];
@@ -126,8 +126,8 @@ test('testRange sets the bits of the integers in a range, and no others', () => 
   );
 });
 
-test('sum adds a part without overflow', () => {
-  fc.assert(
+test('sum adds a part without overflow', async () => {
+  await fc.assert(
     fc.property(integers, fc.nat(), fc.nat(), (values, a, b) => {
       const from = a % values.length;
       const to = from + (b % (values.length - from + 1));

@@ -1,5 +1,5 @@
 /** A kernel for doubles gives the same bits as the plain loop, which takes the same values in other memory. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { CHUNK_VALUES } from './chunk.ts';
 import {
@@ -41,8 +41,8 @@ const samples = (nullEvery: number) =>
 
 const total = (values: Float64Array): number => values.reduce((sum, value) => sum + value, 0);
 
-test('sums', () => {
-  fc.assert(
+test('sums', async () => {
+  await fc.assert(
     fc.property(samples(NaN), ({ plain, ranges, parts }) => {
       borrowed.set(plain);
       const sums = parts.map(([from, to]) => sumDense(plain, from, to));
@@ -61,8 +61,8 @@ test('sums', () => {
 test.each([
   ['max', maxNumber, Reduction.MAX, Math.max],
   ['min', minNumber, Reduction.MIN, Math.min],
-] as const)('%s skips NaN', (_, ofRange, reduction, oracle) => {
-  fc.assert(
+] as const)('%s skips NaN', async (_, ofRange, reduction, oracle) => {
+  await fc.assert(
     fc.property(fc.constantFrom(1, 2, 50).chain(samples), ({ plain, ranges, parts }) => {
       borrowed.set(plain);
       const expected = parts.map(([from, to]) =>
@@ -79,8 +79,8 @@ test.each([
   );
 });
 
-test('deviations', () => {
-  fc.assert(
+test('deviations', async () => {
+  await fc.assert(
     fc.property(samples(NaN), ({ plain, parts }) => {
       borrowed.set(plain);
       for (const [from, to] of parts) {

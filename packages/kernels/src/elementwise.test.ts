@@ -1,5 +1,5 @@
 /** Each operator gives the same bits in a borrowed vector, by its kernel, as in other memory, by its plain loop. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { CHUNK_VALUES } from './chunk.ts';
 import { sumDense } from './doubles.ts';
@@ -29,8 +29,11 @@ function bytesOf({ out: results, from, to }: Target): string {
 }
 
 /** `expected` gives the result of one row. */
-function check(operator: Operator, expected: (a: number, b: number, c: number) => number): void {
-  fc.assert(
+async function check(
+  operator: Operator,
+  expected: (a: number, b: number, c: number) => number,
+): Promise<void> {
+  await fc.assert(
     fc.property(operand, operand, operand, rows, fc.boolean(), (a, b, c, range, isLent) => {
       const plain = { ...range, out: new Float64Array(range.to) };
       const returned = operator(a, b, c, plain);
@@ -57,9 +60,9 @@ test.each([
   ['FLOOR', Math.floor],
   ['CEIL', Math.ceil],
   ['ABS', Math.abs],
-] as const)('%s', (name, exact: (x: number, y: number) => number) => {
+] as const)('%s', async (name, exact: (x: number, y: number) => number) => {
   for (const limit of [Number.MAX_SAFE_INTEGER, Infinity])
-    check(
+    await check(
       (a, b, _, target) => calculate(Operation[name], a, b, target, limit),
       (a, b) => (Math.abs(exact(a, b)) > limit ? NaN : exact(a, b)),
     );
@@ -71,8 +74,8 @@ test('only the rows of the target can exceed the limit', () => {
   expect(calculate(Operation.ADD, lent, 1, { out, from: 0, to: 42 }, 50)).toBe(true);
 });
 
-test('comparisons', () => {
-  check(
+test('comparisons', async () => {
+  await check(
     (a, b, _, target) => compare({ less: 2, equal: 0, greater: 1 }, a, b, target),
     (a, b) => [2, 0, 1][[a < b, a === b, a > b].indexOf(true)] ?? NaN,
   );
@@ -81,17 +84,17 @@ test('comparisons', () => {
 test.each([
   ['and', Math.min],
   ['or', Math.max],
-] as const)('%s', (junction, extreme) => {
+] as const)('%s', async (junction, extreme) => {
   // With NULL as one half, `and` is the lesser truth and `or` the greater.
   const truth = (value: number): number => (Number.isNaN(value) ? 0.5 : Number(value !== 0));
-  check(
+  await check(
     (a, b, _, target) => connect(junction, a, b, target),
     (a, b) => [0, NaN, 1][2 * extreme(truth(a), truth(b))]!,
   );
 });
 
-test('blends', () => {
-  check(blend, (condition, a, b) => (condition === 0 || Number.isNaN(condition) ? b : a));
+test('blends', async () => {
+  await check(blend, (condition, a, b) => (condition === 0 || Number.isNaN(condition) ? b : a));
 });
 
 test('few values with NaN are added in their order', () => {
@@ -99,9 +102,9 @@ test('few values with NaN are added in their order', () => {
   expect(sumKnown(values, 0, values.length)).toEqual({ sum: 5001, count: 4 });
 });
 
-test('a long sum with NaN has the bits of a dense one with zeros in their place', () => {
+test('a long sum with NaN has the bits of a dense one with zeros in their place', async () => {
   const ranges = fc.record({ from: fc.nat(3), to: fc.constantFrom(67, 301, CHUNK_VALUES) });
-  fc.assert(
+  await fc.assert(
     fc.property(vector, ranges, (data, { from, to }) => {
       const zeros = data.map((value) => (Number.isNaN(value) ? 0 : value));
       const count = data.subarray(from, to).filter((value) => !Number.isNaN(value)).length;

@@ -56,7 +56,7 @@ interface Kernels extends QueryKernels {
   deviations(at: number, end: number, out: number, base: number): void;
 }
 
-/** Missing under `node --jitless`. The types of Node.js 20 do not declare it. */
+/** Missing under `node --jitless`. The types of Node.js do not declare it. */
 declare const WebAssembly:
   | {
       validate(bytes: Uint8Array): boolean;

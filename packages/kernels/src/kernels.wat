@@ -1,8 +1,8 @@
 ;; The inner loops of scans, with 128-bit vector instructions. `npm run build` assembles this file.
 ;;
 ;; Parameters of type i32 are addresses in the memory, unless a comment says otherwise. `$end` is the
-;; address after the last element. No function calls another in its inner loop, because Node.js 20
-;; does not inline. Each has a plain loop with the same result, in `plain-chunk.ts` or `doubles.ts`.
+;; address after the last element. No function calls another in its inner loop, because V8
+;; may not inline it. Each has a plain loop with the same result, in `plain-chunk.ts` or `doubles.ts`.
 (module
   (import "host" "memory" (memory 1))
 
@@ -154,7 +154,7 @@
       (br_if $pairs (i32.lt_u (local.get $at) (local.get $end)))))
 
   ;; (origin + x) * by, rounded to single precision, which must not overflow or be subnormal. The low
-  ;; 29 bits are rounded away, ties to even. In Node.js 20 that is faster than two conversions.
+  ;; 29 bits are rounded away, ties to even.
   (func $toFloats (export "toFloats") (param $at i32) (param $end i32) (param $out i32) (param $origin f64) (param $by f64)
     (local $origins v128) (local $factors v128) (local $x v128) (local $one v128) (local $belowHalf v128) (local $kept v128)
     (local.set $one (i64x2.splat (i64.const 1)))

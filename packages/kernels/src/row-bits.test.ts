@@ -1,5 +1,5 @@
 /** Tests of many rows, which go to kernels, and of few, which go to plain loops, agree with a test of each row. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CHUNK_VALUES } from './chunk.ts';
 import { ownInstance } from './instance.ts';
@@ -27,10 +27,10 @@ function expectMarks(
   expect(wrong).toEqual([]);
 }
 
-test('ranges', () => {
+test('ranges', async () => {
   const number = fc.constantFrom(-Infinity, -1, -0, 0, 0.5, 2, Infinity);
   const values = fc.array(fc.oneof(number, fc.constant(NaN)), { minLength: 1, maxLength: 37 });
-  fc.assert(
+  await fc.assert(
     fc.property(values, number, number, ranges, (some, low, high, range) => {
       const data = new Float64Array(range.to).map((_, i) => some[i % some.length]!);
       expectMarks(
@@ -43,10 +43,10 @@ test('ranges', () => {
   );
 });
 
-test('codes', () => {
+test('codes', async () => {
   const sizes = fc.constantFrom(1, 7, 33, 128, 129, 300);
   const words = fc.int32Array({ minLength: 10, maxLength: 10 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, words, fc.nat(999), ranges, (size, wanted, seed, range) => {
       const codes = new Int32Array(range.to).map((_, i) => (seed + i + ((i * i) >> 3)) % size);
       expectMarks(
@@ -59,12 +59,12 @@ test('codes', () => {
   );
 });
 
-test('lists of bits', () => {
+test('lists of bits', async () => {
   const words = fc.array(fc.oneof(fc.integer(), fc.constantFrom(0, -1)), {
     maxLength: 130,
     size: 'max',
   });
-  fc.assert(
+  await fc.assert(
     fc.property(words, (bits) => {
       const into = new Uint32Array(32 * bits.length);
       const count = listBits(Int32Array.of(...bits, -1), bits.length, into);
@@ -89,13 +89,13 @@ function stringsOf(texts: readonly string[]): { offsets: Uint32Array; bytes: Uin
   return { offsets, bytes: Buffer.from(`a${texts.join('')}`, 'latin1') };
 }
 
-test('literals', () => {
+test('literals', async () => {
   // Only letters may match the byte that differs in the bit of case.
   const unit = fc.constantFrom('a', 'a', 'A', 'b', '@', '`', '\xe1', '\xc1', 'ab'.repeat(7));
   const text = fc.string({ unit, maxLength: 5 });
   const texts = fc.array(text, { minLength: 1, maxLength: 41, size: 'max' });
   const literals = fc.string({ unit, maxLength: 3 }).map((one) => one.slice(0, MAX_LITERAL_BYTES));
-  fc.assert(
+  await fc.assert(
     fc.property(
       texts,
       literals,

@@ -68,12 +68,16 @@ async function setUp(clauses = '', { granted = 1, options = '', user = 'root' } 
       },
       signal: abort.signal,
       setState: (_, detail = '') => (seen.detail = detail),
-      report: ({ revision }) => void (revision !== undefined && (seen.state = 'running')),
+      report: ({ revision }) => {
+        if (revision !== undefined) seen.state = 'running';
+      },
       setProblem: (problem = '') => (seen.problem = problem),
       noteError: (error) => (seen.error = error),
       setLag: () => {},
       count: () => {},
-    }).catch((error: unknown) => void (seen.failure = errorMessageOf(error)));
+    }).catch((error: unknown) => {
+      seen.failure = errorMessageOf(error);
+    });
     const stop = () => (abort.abort(), running);
     onTestFinished(stop);
     await until(() => seen.state === 'running' || seen.failure !== '');

@@ -14,7 +14,7 @@ import type * as Hyparquet from 'hyparquet';
 import type * as Columns from 'hyparquet/src/column.js';
 import type * as Conversions from 'hyparquet/src/convert.js';
 import type * as DataPages from 'hyparquet/src/datapage.js';
-import type { ColumnDecoder, DataPage, PageHeader } from 'hyparquet/src/types.js';
+import type { ColumnDecoder, DataPage, Levels, PageHeader } from 'hyparquet/src/types.js';
 import { loadCodec, loadCrc32 } from './codecs.ts';
 
 /** A file that can be read at any position. */
@@ -157,7 +157,7 @@ export class ParquetReader {
       if (header.crc !== undefined && header.crc !== crc32(body))
         throw new Error(`a page of column ${decoder.element.name} has a wrong checksum`);
       if (header.type === 'DICTIONARY_PAGE') {
-        const { data = [] } = readPage(input, header, decoder, undefined, undefined, 0);
+        const { data = [] } = readPage(input, header, decoder, undefined, 0);
         dictionary = convert(data, decoder);
         continue;
       }
@@ -167,7 +167,7 @@ export class ParquetReader {
         );
       input.offset += body.length;
       rowsLeft -= rows;
-      const { dataPage, definitionLevels = [] } = this.#dataOf(body, header, decoder);
+      const { dataPage, definitionLevels } = this.#dataOf(body, header, decoder);
       yield {
         rows,
         ...(encoding.endsWith('_DICTIONARY')
@@ -208,7 +208,7 @@ function withExactConversions(element: SchemaElement): SchemaElement {
 }
 
 /** A definition level counts the optional fields on the path that are present. A value needs all. */
-function flatLevels(levels: number[], [, ...fields]: readonly SchemaTree[]): number[] {
+function flatLevels(levels: Levels, [, ...fields]: readonly SchemaTree[]): Levels {
   const optional = fields.filter(({ element }) => element.repetition_type !== 'REQUIRED').length;
   return optional === 1 ? levels : levels.map((level) => Number(level === optional));
 }

@@ -1,6 +1,6 @@
 /** Maps SQL types to Parquet types; see docs/internals/formats/dump.md. */
 import { SqlType, type Precision } from '@tdnode/common';
-import type { SchemaElement } from 'hyparquet';
+import type { SchemaElement } from 'hyparquet-writer';
 
 /** A column of a file that is written. */
 export interface WrittenColumn {

@@ -20,7 +20,9 @@ const REMOVALS = [ALL_ROWS, { kind: 'tables' }, { kind: 'supertable' }];
 async function begin(sender = {}, options = '') {
   const db = `d${databases++}`;
   await sql(centre, `create database ${db} vgroups 1 ${options}`);
-  onTestFinished(async () => void (await sql(centre, `drop database ${db}`)));
+  onTestFinished(async () => {
+    await sql(centre, `drop database ${db}`);
+  });
   const there = sessionOf(centre, db);
   const connect = (own: object) => new FakePlant(centre, db, token, own).open();
   const plant = await connect(sender);

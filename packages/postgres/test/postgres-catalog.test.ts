@@ -51,7 +51,9 @@ async function ask(text: string, client = root): Promise<string> {
 }
 
 describe.each(['0.3', 'postgres'])('with the results of %s', (results) => {
-  beforeAll(async () => void (await root.query(`set postgres_results = '${results}'`)));
+  beforeAll(async () => {
+    await root.query(`set postgres_results = '${results}'`);
+  });
 
   test.each(TOOL_STATEMENTS)('modelled on $name', async (statement) => {
     expect(await replay(root, statement)).toEqual(statement.rows);

@@ -2,7 +2,7 @@
  * Fuzzes each parser with valid inputs whose bytes are changed, cut or duplicated. It must return
  * points or a reason, throw nothing unexpected, and never read out of bounds.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PbfWriter } from 'pbf';
 import { Account, TaosError } from '@tdnode/common';
 import { isSyntaxError, parseInfluxQl } from '@tdnode/influxql';
@@ -120,11 +120,11 @@ const parsers: Readonly<
 
 const expected = [BadRequestError, TaosError];
 
-test.each(Object.entries(parsers))('%s', (_name, [valid, read]) => {
+test.each(Object.entries(parsers))('%s', async (_name, [valid, read]) => {
   const bytes = Buffer.from(valid);
   const place = fc.nat(bytes.length - 1);
   const change = fc.record({ at: place, byte: fc.nat(255), repeat: fc.nat(3), from: place });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 6 }), (changes) => {
       let text = bytes;
       for (const { at, byte, repeat, from } of changes)

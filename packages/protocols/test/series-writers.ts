@@ -94,8 +94,12 @@ export async function csv({ server, db, tag, readings }: Write): Promise<void> {
         if (data === undefined) throw new Error(desc);
         return data.map((row) => Object.fromEntries(head!.map((name, i) => [name, row[i]])));
       },
-      createDatabase: async (text) => void (await sql(server, text)),
-      execute: async (text) => void (await sql(server, text)),
+      createDatabase: async (text) => {
+        await sql(server, text);
+      },
+      execute: async (text) => {
+        await sql(server, text);
+      },
       write: async (imported) => (await client.importRows(imported))!,
     },
   }).finally(() => client.close());

@@ -12,7 +12,7 @@ export async function importSource<T>(entry: string, plugins: Plugin[] = []): Pr
     write: false,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     conditions: ['source'],
     define: { 'import.meta.url': JSON.stringify(pathToFileURL(entry).href) },
     logLevel: 'warning',

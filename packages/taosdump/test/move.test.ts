@@ -19,7 +19,9 @@ afterAll(async () => {
   await db.close();
   rmSync(root, { recursive: true });
 });
-beforeEach(async () => void (await db.execute('drop database if exists plant')));
+beforeEach(async () => {
+  await db.execute('drop database if exists plant');
+});
 
 const T = BigInt(Date.UTC(2024, 0, 1)) * 1000n;
 const TS = ['ts', 'TIMESTAMP', 8] as const;

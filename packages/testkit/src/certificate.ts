@@ -67,7 +67,7 @@ export function newCertificate(
   );
   const signature = element(Tag.bitString, NO_UNUSED_BITS, sign('sha256', signed, privateKey));
   const cert = new X509Certificate(sequence(signed, ECDSA_WITH_SHA256, signature)).toString();
-  return { cert, key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(), ca: cert };
+  return { cert, key: privateKey.export({ type: 'pkcs8', format: 'pem' }), ca: cert };
 }
 
 /** Writes a new certificate to `<stem>.pem` and `<stem>.key`, replacing older files. */

@@ -247,7 +247,9 @@ export class StoreModel {
       ...silentLogger,
       warn: (_, text) => void this.warnings.push(text),
       error: (_, text) => void this.warnings.push(text),
-      debug: (_, text) => void (text().includes('compaction') && this.compactions++),
+      debug: (_, text) => {
+        if (text().includes('compaction')) this.compactions++;
+      },
     };
     return Store.open({
       fs: this.#fs,

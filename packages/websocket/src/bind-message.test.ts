@@ -1,5 +1,5 @@
 import { SqlType, TaosError, type Batch } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readBindMessage } from './bind-message.ts';
 import { rawBlockOf } from './raw-block.ts';
@@ -50,10 +50,10 @@ test('an encoded block can be decoded', () => {
   expect([Buffer.from(texts!.data).toString(), [...texts!.ends!]]).toEqual(['é', [2, 2]]);
 });
 
-test('arbitrary bytes are either decoded or refused', () => {
+test('arbitrary bytes are either decoded or refused', async () => {
   const change = fc.tuple(fc.nat(message.length - 1), fc.nat(255));
   for (const read of [readBindMessage, readRawBlock])
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 6 }), fc.nat(message.length), (changes, length) => {
         const bytes = Buffer.from(message);
         for (const [at, value] of changes) bytes[at] = value;

@@ -1,5 +1,5 @@
 /** Arbitrary client input is either parsed or rejected. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readBinary, readText } from './messages.ts';
 
@@ -12,8 +12,8 @@ test('a text frame is a request only if it is an object with an action', () => {
     expect(readText(text)).toBeUndefined();
 });
 
-test('a binary frame is a request only if it has a complete header', () => {
-  fc.assert(
+test('a binary frame is a request only if it has a complete header', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60, size: 'max' }), (bytes) => {
       expect(readBinary(bytes)?.body.length).toBe(
         bytes.length < 26 ? undefined : bytes.length - 26,

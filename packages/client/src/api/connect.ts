@@ -85,7 +85,7 @@ class ClientConnection implements Connection {
       if (result.kind === 'affected')
         return { affectedRows: result.rows, discardedRows: result.discarded ?? 0 };
       // Only the end of its rows shows that the statement has succeeded.
-      for await (const batch of result.batches) void batch;
+      for await (const _ of result.batches) continue;
       return { affectedRows: 0, discardedRows: 0 };
     });
   }

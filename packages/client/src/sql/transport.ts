@@ -82,7 +82,7 @@ export class Transport {
         path,
         headers: { ...this.#headers, ...request.headers },
         body: request.body,
-        signal,
+        signal: signal ?? null,
         headersTimeout: timeoutMs,
         bodyTimeout: timeoutMs,
       })

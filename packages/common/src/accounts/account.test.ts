@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Account } from './account.ts';
 import { newOwner } from './owner.ts';
@@ -69,9 +69,9 @@ test('aborting the parent ends the work at its next pause', async () => {
   expect(new Account(undefined, undefined, parent.signal).aborted).toBe(true);
 });
 
-test('no sequence of claims exceeds the limit or outlasts its account', () => {
+test('no sequence of claims exceeds the limit or outlasts its account', async () => {
   const step = fc.tuple(fc.nat(3), fc.option(fc.nat(3 * MIB), { freq: 8 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const { pool, open } = poolOf(5);
       const accounts = ['a', 'a', 'b', 'c'].map((name) => open(name));

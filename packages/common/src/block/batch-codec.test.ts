@@ -1,6 +1,6 @@
 /** Tests batch round trips, including views of larger buffers, and the documented example. */
 import { pageDump } from '@tdnode/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeBatch, encodeBatch } from './batch-codec.ts';
 import { vectorValue, type Batch, type StrVector, type Vector } from './vector.ts';
@@ -37,8 +37,8 @@ const batches: fc.Arbitrary<Batch> = fc
     fc.record({ rows: fc.constant(rows), columns: fc.array(columnOf(rows), { maxLength: 5 }) }),
   );
 
-test('a batch round-trips', () => {
-  fc.assert(
+test('a batch round-trips', async () => {
+  await fc.assert(
     fc.property(batches, (batch) => {
       const decoded = decodeBatch(encodeBatch(batch));
       expect(decoded.rows).toBe(batch.rows);

@@ -1,6 +1,6 @@
 /** Tests submit payload round trips and the documented example. */
 import { pageDump } from '@tdnode/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SqlType } from '../types/sql-type.ts';
 import { ColumnForm, readSubmit } from './submit.ts';
@@ -36,8 +36,8 @@ const tables = fc.array(
   { minLength: 1, maxLength: 6 },
 );
 
-test('groups are read back as views of the payload', () => {
-  fc.assert(
+test('groups are read back as views of the payload', async () => {
+  await fc.assert(
     fc.property(fc.array(tables, { minLength: 1, maxLength: 3 }), (lists) => {
       const sources = lists.map(groupOf);
       const payload = encodeSubmit(...sources);

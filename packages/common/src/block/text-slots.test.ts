@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { TextSlots } from './text-slots.ts';
 import { vectorValue, type StrVector } from './vector.ts';
@@ -17,13 +17,13 @@ function textsOf(vector: StrVector, rows: number): (string | null)[] {
   });
 }
 
-test('slots hold the last string that was set, whatever was replaced or cleared', () => {
+test('slots hold the last string that was set, whatever was replaced or cleared', async () => {
   const texts = fc.option(fc.string({ maxLength: 80, size: 'max' }));
   const changes = fc.array(fc.tuple(fc.nat(9), texts, fc.boolean()), {
     maxLength: 60,
     size: 'max',
   });
-  fc.assert(
+  await fc.assert(
     fc.property(changes, (steps) => {
       const slots = new TextSlots();
       const model = Array.from<string | null>({ length: 10 }).fill(null);

@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 
-test('every field type round-trips', () => {
+test('every field type round-trips', async () => {
   const field = fc.oneof(
     fc.record({ k: fc.constant('u8' as const), v: fc.nat(255) }),
     fc.record({ k: fc.constant('u16' as const), v: fc.nat(65535) }),
@@ -17,7 +17,7 @@ test('every field type round-trips', () => {
     fc.record({ k: fc.constant('varint' as const), v: fc.maxSafeNat() }),
     fc.record({ k: fc.constant('string' as const), v: fc.string({ unit: 'binary' }) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(field), (fields) => {
       const writer = new ByteWriter(1);
       for (const { k, v } of fields) (writer[k] as (value: unknown) => void).call(writer, v);

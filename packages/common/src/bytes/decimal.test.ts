@@ -1,8 +1,8 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readDecimal } from './decimal.ts';
 
-test('decimals parse to the nearest double', () => {
+test('decimals parse to the nearest double', async () => {
   const digits = (from: number, to: number): fc.Arbitrary<string> =>
     fc.stringMatching(new RegExp(String.raw`^\d{${from},${to}}$`, 'u'));
   // Ties between two doubles, and their neighbours in the last digit.
@@ -16,7 +16,7 @@ test('decimals parse to the nearest double', () => {
     digits(1, 22),
     middle,
   );
-  fc.assert(
+  await fc.assert(
     fc.property(spelling, (text) => {
       expect(readDecimal(Buffer.from(`x${text},`), 1, text.length + 1)).toBe(Number(text));
     }),
@@ -24,11 +24,11 @@ test('decimals parse to the nearest double', () => {
   );
 });
 
-test('decimals with an exponent parse to the nearest double', () => {
+test('decimals with an exponent parse to the nearest double', async () => {
   const power = fc.integer({ min: -40, max: 40 });
   const value = fc.double({ min: 1, max: 10, noNaN: true });
   const places = fc.integer({ min: 0, max: 17 });
-  fc.assert(
+  await fc.assert(
     fc.property(value, places, power, (mantissa, digits, exponent) => {
       const written = mantissa.toFixed(digits);
       const text = `${written}e${exponent}`;

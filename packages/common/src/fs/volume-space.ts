@@ -8,7 +8,7 @@ export interface VolumeSpace {
   readonly freeBytes: number;
 }
 
-/** The result of `statfs`. Only a Node.js with libuv 1.52 or later, such as 24.16, has `frsize`. */
+/** The result of `statfs`. Node.js has `frsize` from 26.1 on. */
 export interface BlockCounts {
   readonly blocks: number;
   readonly bavail: number;

@@ -1,16 +1,16 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { InFlightMap } from './in-flight-map.ts';
 
-test('behaves like a Map under any sequence of operations', () => {
+test('behaves like a Map under any sequence of operations', async () => {
   const steps = fc.array(
     fc.tuple(fc.constantFrom('set', 'take', 'get', 'clear'), fc.nat({ max: 40 })),
     { maxLength: 300 },
   );
   const scales = fc.constantFrom(1, 64, 2 ** 33);
-  fc.assert(
+  await fc.assert(
     fc.property(steps, scales, (all, scale) => {
       const map = new InFlightMap<object>();
       const like = new Map<number, object>();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { NameMap } from './name-map.ts';
 
@@ -36,13 +36,13 @@ test('finds names byte for byte, folded ones whatever their case, inside a large
   expect(map.size).toBe(1);
 });
 
-test('behaves like a Map under any sequence of set, delete and find', () => {
+test('behaves like a Map under any sequence of set, delete and find', async () => {
   const name = fc.stringMatching(/^[a-zA-Z0-9_]{0,6}$/);
   const step = fc.oneof(
     fc.record({ op: fc.constant('set' as const), name, value: fc.nat(1e6) }),
     fc.record({ op: fc.constant('delete' as const), name, value: fc.constant(0) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 400 }), (steps) => {
       const map = new NameMap();
       const model = new Map<string, number>();

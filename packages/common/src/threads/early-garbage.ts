@@ -87,7 +87,8 @@ export function collectWhenTight(memory: { readonly pressure: number }): void {
   if (collect === undefined) return;
   const minor = new PacedCollector(ownHeap, MINOR_GROWTH_BYTES, () => collect({ type: 'minor' }));
   const major = new PacedCollector(ownHeap, MAJOR_GROWTH_BYTES, () => collect());
-  void new Ticker(systemClock, POLL_MS, () => {
+  // oxlint-disable-next-line no-new -- it starts itself, and is never stopped
+  new Ticker(systemClock, POLL_MS, () => {
     const { pressure } = memory;
     if (pressure === 0) return false;
     minor.collectIfDue(pressure);

@@ -27,8 +27,8 @@ test.each([
   expect(formatTimestamp(ticks, precision, zone, style)).toBe(text);
 });
 
-test('any time prints as the runtime prints it', () => {
-  fc.assert(
+test('any time prints as the runtime prints it', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: -62_135_596_800_000, max: 253_402_300_799_999 }), (ms) => {
       const iso = new Date(ms).toISOString();
       expect(formatTimestamp(ms, 'ms', utc)).toBe(iso.replace('T', ' ').slice(0, 23));
@@ -37,9 +37,9 @@ test('any time prints as the runtime prints it', () => {
   );
 });
 
-test("a formatter's cache is never used for a time that it does not cover", () => {
+test("a formatter's cache is never used for a time that it does not cover", async () => {
   const minutes = fc.integer({ min: -30, max: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(utc, fixed(5.5), fixed(-3.75), summer),
       fc.array(fc.tuple(minutes, fc.nat(59_999)), { minLength: 2, maxLength: 50 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { formatTimestamp } from './format.ts';
 import {
@@ -23,8 +23,8 @@ const SEED = { seed: 1_609_459_200, numRuns: 1000 };
 const sign = (value: number | bigint): number => (value < 0 ? -1 : value > 0 ? 1 : 0);
 
 describe('nanoseconds as doubles', () => {
-  test('keep every tick and their order', () => {
-    fc.assert(
+  test('keep every tick and their order', async () => {
+    await fc.assert(
       fc.property(ticks, ticks, (a, b) => {
         const [x, y] = [storedNanoseconds(a), storedNanoseconds(b)];
         expect(ticksOfStored(x)).toBe(a);
@@ -35,9 +35,9 @@ describe('nanoseconds as doubles', () => {
     );
   });
 
-  test('are the same however they are computed', () => {
+  test('are the same however they are computed', async () => {
     const second = fc.oneof(fc.integer({ min: -5, max: 5_000_000_000 }), fc.nat(200_000));
-    fc.assert(
+    await fc.assert(
       fc.property(second, fc.nat(999_999_999), fc.maxSafeInteger(), (seconds, part, ticks) => {
         const exact = BigInt(seconds) * 1_000_000_000n + BigInt(part);
         expect(storedSecond(seconds, part)).toBe(storedNanoseconds(exact));
@@ -47,8 +47,8 @@ describe('nanoseconds as doubles', () => {
     );
   });
 
-  test('lie where no tick of another precision does', () => {
-    fc.assert(
+  test('lie where no tick of another precision does', async () => {
+    await fc.assert(
       fc.property(ticks, (a) => {
         expect(isStoredNanoseconds(storedNanoseconds(a))).toBe(a !== 0n);
       }),
@@ -66,10 +66,10 @@ describe('nanoseconds as doubles', () => {
     expect(storedNanoseconds(NS_TIME_MAX)).toBeLessThan(1);
   });
 
-  test('add and subtract as their ticks do', () => {
+  test('add and subtract as their ticks do', async () => {
     const times = timeArithmetic('ns');
     const step = fc.integer({ min: -(2 ** 50), max: 2 ** 50 });
-    fc.assert(
+    await fc.assert(
       fc.property(ticks, step, (a, by) => {
         const moved = a + BigInt(by);
         const isInside = (n: bigint): boolean => n < NS_TIME_MAX && n > -NS_TIME_MAX;
@@ -109,7 +109,7 @@ describe('ticks of ms and us', () => {
   });
 });
 
-test('nanosecond literals are parsed and printed exactly', () => {
+test('nanosecond literals are parsed and printed exactly', async () => {
   const zone = timeZone('UTC');
   const literal = '2021-01-01 00:00:00.123456789';
   expect(parseNanoseconds(literal, zone)).toBe(1_609_459_200_123_456_789n);
@@ -120,7 +120,7 @@ test('nanosecond literals are parsed and printed exactly', () => {
   expect(parseNanoseconds('tomorrow', zone)).toBeUndefined();
   expect(formatTimestamp(1_609_459_200_123_456_789n, 'ns', zone)).toBe(literal);
   expect(formatTimestamp(-1n, 'ns', zone)).toBe('1969-12-31 23:59:59.999999999');
-  fc.assert(
+  await fc.assert(
     fc.property(ticks, (a) => {
       const text = formatTimestamp(a, 'ns', zone);
       expect(parseNanoseconds(text, zone)).toBe(a);

@@ -79,7 +79,7 @@ export function clockShiftMs(zone: TimeZone, localMs: number): number {
   return existsBefore === existsAfter ? before - after : 0;
 }
 
-/** The zone of an offset such as `-06:00`, if it is one. Intl accepts those only from Node.js 22 on. */
+/** The zone of an offset such as `-06:00`, if it is one. It needs none of Intl's data. */
 export function isoZone(token: string): TimeZone | undefined {
   const match = /^([+-])([01]\d|2[0-3])(?::?([0-5]\d))?$/.exec(token);
   if (match === null) return undefined;

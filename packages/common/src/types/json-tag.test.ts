@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { jsonTagOf } from './json-tag.ts';
 
@@ -36,13 +36,13 @@ test.each([
   expect(canonical(text)).toContain(reason);
 });
 
-test('canonical text keeps every member and is canonical itself', () => {
+test('canonical text keeps every member and is canonical itself', async () => {
   const scalar = fc.oneof(
     fc.string({ unit: 'binary' }),
     fc.double({ noNaN: true, noDefaultInfinity: true }).map((value) => value + 0),
     fc.constantFrom(true, false, null),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(fc.string(), scalar, { minKeys: 1 }), (object) => {
       const text = canonical(JSON.stringify(object, undefined, 2));
       expect(JSON.parse(text)).toEqual(object);

@@ -61,8 +61,12 @@ export function importJob(
     signal,
     database: {
       query: (sql) => queryAllRows(session, sql, signal),
-      createDatabase: async (sql) => void (await runSql(session, sql, { dialect, signal })),
-      execute: async (sql) => void (await runSql(session, sql, { dialect: 2, signal })),
+      createDatabase: async (sql) => {
+        await runSql(session, sql, { dialect, signal });
+      },
+      execute: async (sql) => {
+        await runSql(session, sql, { dialect: 2, signal });
+      },
       write: (rows) => writeRows(session, rows, signal),
     },
   };

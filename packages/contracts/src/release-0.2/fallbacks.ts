@@ -173,13 +173,13 @@ function runUntypedQuery(
   { fragment, ...target }: RequestOf<typeof untypedCalls.query>,
 ): ResponseStream {
   const { kind, lastSplit } = fragment as { readonly kind: string; readonly lastSplit?: number };
-  const request = { ...fragment, ...target } as never;
-  if (kind === 'feed' || kind === 'digest') return vnodes[kind](request);
+  const request = { ...fragment, ...target };
+  if (kind === 'feed' || kind === 'digest') return vnodes[kind](request as never);
   if (kind !== 'flush') return vnodes.query({ ...target, fragment, lastSplit } as QueryRequest);
   return {
     cancel: () => {},
     async *[Symbol.asyncIterator]() {
-      yield encodeProgress(await vnodes.flush(request));
+      yield encodeProgress(await vnodes.flush(request as never));
     },
   };
 }

@@ -1,6 +1,6 @@
 import { decode, encode } from '@tdnode/codec';
 import { TaosError } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { plainObject } from './plain-data.ts';
 
@@ -24,8 +24,8 @@ const plain = fc.dictionary(
   { noNullPrototype: true },
 );
 
-test('plain data round-trips bit for bit', () => {
-  fc.assert(
+test('plain data round-trips bit for bit', async () => {
+  await fc.assert(
     fc.property(plain, (value) => {
       expect(decode(plainObject, encode(plainObject, value))).toEqual({ ...value });
     }),

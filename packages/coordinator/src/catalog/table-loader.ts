@@ -91,16 +91,16 @@ export class TableLoader {
 
   async #load(needs: InsertNeeds, skip: SkipTable | undefined): Promise<void> {
     for (const name of needs.databases) await this.#loadDatabase(name);
-    for (const children of groupedBy(needs.children, (child) =>
+    for (const [, children] of Map.groupBy(needs.children, (child) =>
       tableKey(child.db, child.supertable),
     )) {
       await (skip === undefined ? this.#create(children) : this.#createSome(children, skip));
     }
     const { series = [] } = needs;
-    for (const group of groupedBy(series, (one) => tableKey(one.db, one.supertable)))
+    for (const [, group] of Map.groupBy(series, (one) => tableKey(one.db, one.supertable)))
       await this.#findSeries(group, skip);
     let isProgress = needs.databases.length + needs.children.length + series.length > 0;
-    for (const tables of groupedBy(needs.tables, (table) => table.db)) {
+    for (const [, tables] of Map.groupBy(needs.tables, (table) => table.db)) {
       if (await this.#fetch(tables)) isProgress = true;
     }
     if (isProgress) return;
@@ -211,14 +211,4 @@ export class TableLoader {
       for (const meta of metas) if (meta !== undefined) this.#cache.addTable(meta);
     });
   }
-}
-
-function groupedBy<T>(items: readonly T[], key: (item: T) => string): Iterable<T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const group = groups.get(key(item));
-    if (group === undefined) groups.set(key(item), [item]);
-    else group.push(item);
-  }
-  return groups.values();
 }

@@ -80,7 +80,9 @@ class Ports {
       post: (message) => service.receive(structuredClone(message)),
       listen: (listener) => (receive = listener),
       onExit: (gone) => (this.kill = () => gone(new Error('killed'))),
-      terminate: () => void this.ended++,
+      terminate: () => {
+        this.ended++;
+      },
     };
   };
 }

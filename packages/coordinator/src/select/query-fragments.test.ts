@@ -28,7 +28,9 @@ function begun(atOnce: ResponseStream['atOnce']) {
   const query = (): ResponseStream => {
     seen.opened++;
     return {
-      cancel: () => void seen.cancelled++,
+      cancel: () => {
+        seen.cancelled++;
+      },
       ...(atOnce === undefined ? {} : { atOnce }),
       async *[Symbol.asyncIterator]() {
         yield batch;

@@ -19,7 +19,9 @@ async function* silent(): AsyncGenerator<Batch> {
 function ending() {
   const abort = new AbortController();
   const seen = { ends: 0 };
-  const onEnd = (): void => void seen.ends++;
+  const onEnd = (): void => {
+    seen.ends++;
+  };
   return { abort, seen, how: { signal: abort.signal, onEnd } };
 }
 

@@ -5,7 +5,7 @@
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
 import { NetworkError, RedirectError, type WriteKind, type WriteResult } from '@tdnode/contracts';
 import { ManualClock } from '@tdnode/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import {
   NO_VGROUP,
@@ -147,8 +147,8 @@ test('a stopping dnode finishes running writes and refuses new ones', async () =
   expect(await running).toEqual({ version: 4 });
 });
 
-test('frames round-trip, and truncated ones are ignored or rejected', () => {
-  fc.assert(
+test('frames round-trip, and truncated ones are ignored or rejected', async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), fc.uint8Array(), fc.nat(30), (request, payload, cut) => {
       const write = new Uint8Array([...writeFrameHeader(request, VG, 'change'), ...payload]);
       const read = readWriteFrame(write);

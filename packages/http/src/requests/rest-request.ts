@@ -1,13 +1,15 @@
 import { IncomingMessage } from 'node:http';
 
 /**
- * A request that counts as an upgrade only if it asks for a WebSocket. Other offers, such as the
- * HTTP/2 of Java's HttpClient, may be ignored (RFC 9110, 7.8), but Node would take the connection
- * from its HTTP parser with the body unread. Node.js 20 has no `shouldUpgradeCallback`.
+ * Whether a request's offer of an upgrade is accepted. Others than a WebSocket, such as the HTTP/2 of
+ * Java's HttpClient, may be ignored (RFC 9110, 7.8), and are served as ordinary requests.
  */
+export function asksForWebSocket({ headers }: IncomingMessage): boolean {
+  return headers.upgrade?.toLowerCase() === 'websocket';
+}
+
+/** A request whose body can be read without the stream's events. */
 export class RestRequest extends IncomingMessage {
-  /** Not a class field, because the base constructor sets it. */
-  declare private isOffered: boolean;
   #onChunk: ((chunk: Buffer) => void) | undefined;
 
   /**
@@ -24,16 +26,5 @@ export class RestRequest extends IncomingMessage {
     if (chunk === null) this.#onChunk = undefined;
     else this.#onChunk(chunk);
     return true;
-  }
-
-  get upgrade(): boolean {
-    return (
-      this.isOffered &&
-      (this.method === 'CONNECT' || this.headers.upgrade?.toLowerCase() === 'websocket')
-    );
-  }
-
-  set upgrade(isOffered: boolean | null) {
-    this.isOffered = isOffered === true;
   }
 }

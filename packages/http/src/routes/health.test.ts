@@ -34,7 +34,9 @@ test('fastify is loaded once, at a quiet moment', async () => {
   const server = new RestServer(options);
   const port = await server.listen();
   let moments = 0;
-  const quiet = async (): Promise<void> => void moments++;
+  const quiet = async (): Promise<void> => {
+    moments++;
+  };
   await server.loadFramework(quiet);
   expect(moments).toBe(2);
   expect((await fetch(`http://127.0.0.1:${port}/-/healthy`)).status).toBe(200);

@@ -69,8 +69,12 @@ export function setUp(
           return { name, type, width, note };
         });
       },
-      createDatabase: async (sql) => void (await run(sql)),
-      execute: async (sql) => void (await run(sql)),
+      createDatabase: async (sql) => {
+        await run(sql);
+      },
+      execute: async (sql) => {
+        await run(sql);
+      },
       write: (rows) => insertRows(rows, run, maxSqlBytes),
     },
   };

@@ -1,6 +1,6 @@
 /** The oracle of the fast path is a converter that sees only one time. */
 import { timeZone, type Precision } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { TimeConverter } from './time-converter.ts';
 import type { TimeReading } from './time-reading.ts';
@@ -32,7 +32,7 @@ test.each<[string, Precision]>([
   ['Europe/Berlin', 'ms'],
   ['Australia/Lord_Howe', 'ns'],
   ['UTC', 'us'],
-])('times in %s and %s are the same after others of their hour', (zone, precision) => {
+])('times in %s and %s are the same after others of their hour', async (zone, precision) => {
   const reading = {
     unit: 'date',
     orders: ['ymd'],
@@ -45,7 +45,7 @@ test.each<[string, Precision]>([
       ? ticks
       : [ticks, converter.ms, converter.nanos, converter.shiftMs];
   };
-  fc.assert(
+  await fc.assert(
     fc.property(anyTime, (texts) => {
       const converter = new TimeConverter(reading, precision);
       for (const text of texts)

@@ -1,5 +1,5 @@
 import { SqlType } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { NumberConverter, type FractionRule } from './number-converter.ts';
 import { exactInteger } from './numbers.ts';
@@ -67,9 +67,9 @@ test('a column is not widened beside an integer that DOUBLE would round, in eith
   expect(after.convert(LARGE)).toEqual({ reason: expect.stringContaining('would be rounded') });
 });
 
-test('decimals equal what the runtime reads', () => {
+test('decimals equal what the runtime reads', async () => {
   const converter = converterOf('DOUBLE');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.bigInt(-(10n ** 16n), 10n ** 16n), fc.nat(8), (digits, places) => {
       const field = (Number(digits) / 10 ** places).toFixed(places);
       expect(converter.convert(field)).toBe(Number(field));

@@ -1,5 +1,5 @@
 /** Whatever a writer quotes, the reader returns unchanged, however the text is split. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { quoteEscaped } from '@tdnode/sql';
 import { RFC_4180 } from '../read/quote-styles.ts';
@@ -20,9 +20,9 @@ test.each([
   ['the shell', (value) => (value === null ? 'NULL' : quoteEscaped(value)), false],
 ] as [string, (value: string | null) => string, boolean][])(
   'round trip for %s',
-  (_, write, hasEscapedFormulas) => {
+  async (_, write, hasEscapedFormulas) => {
     const rows = fc.array(fc.tuple(fc.option(text), fc.option(text)));
-    fc.assert(
+    await fc.assert(
       fc.property(
         rows,
         fc.integer({ min: 1, max: 9 }),
@@ -46,8 +46,8 @@ test.each([
   },
 );
 
-test('bytes are quoted exactly when their text is', () => {
-  fc.assert(
+test('bytes are quoted exactly when their text is', async () => {
+  await fc.assert(
     fc.property(text, (value) => {
       const bytes = Buffer.from(`x${value}y`);
       expect(needsQuotes(bytes, 1, bytes.length - 1)).toBe(csvField(value) !== value);

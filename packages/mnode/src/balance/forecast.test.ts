@@ -129,13 +129,13 @@ test('splits and moves keep replicas in different zones', () => {
   expect(skew).toBeLessThanOrEqual(1.2);
 });
 
-test('carrying out a forecast gives its skew, which is never higher than before', () => {
+test('carrying out a forecast gives its skew, which is never higher than before', async () => {
   const ids = [1, 2, 3, 4, 5];
   const one = fc.record({
     replicas: fc.subarray(ids, { minLength: 3, maxLength: 3 }),
     tables: fc.integer({ min: 1, max: 500 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(one, { minLength: 1, maxLength: 6 }), (drawn) => {
       const model = drawn.map(({ replicas, tables }) => ({ on: new Set(replicas), tables }));
       const skewNow = (): number => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { assignmentOf, familiesOf, type Member } from './assignment.ts';
 
@@ -17,11 +17,11 @@ test('a vgroup stays with its parent until the split is committed there, and wit
   expect(families([2, 11], [4, 21])).toEqual([[2], [3], [4], [5], [6]]);
 });
 
-test('while consumers join and leave, no vgroup has two readers, and shares converge to even', () => {
+test('while consumers join and leave, no vgroup has two readers, and shares converge to even', async () => {
   const events = fc.array(fc.tuple(fc.constantFrom('report', 'report', 'leave'), fc.nat(5)), {
     maxLength: 60,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 12 }), events, (count, steps) => {
       const families = Array.from({ length: count }, (_, i) => [i + 2]);
       const members = new Map<string, Member>();

@@ -37,8 +37,9 @@ export function pipeService(context: Context): Service<typeof pipeCalls> {
     outflow: async ({ name }) => outflowOf(context, name),
     listTables: async ({ db, schema, after }) => listTables(named(db), schema, after),
     recordDelete: ({ deletion, ended }) => recordDelete(context, deletion, ended),
-    dropRemovals: async ({ db, ids }) =>
-      void (await commit(context, [{ kind: 'dropRemovals', db: named(db).name, ids }])),
+    dropRemovals: async ({ db, ids }) => {
+      await commit(context, [{ kind: 'dropRemovals', db: named(db).name, ids }]);
+    },
     locateTables: async (request) => locateTables(context, request),
     droppedSince: async (request) => droppedSince(named(request.db), request),
     droppedTables: async ({ db, uids }) => droppedTables(named(db), uids),

@@ -1,5 +1,5 @@
 import { NOT_DROPPED, WHOLE_SOURCE, type SourceLoss } from '@tdnode/contracts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { withLosses } from './source-losses.ts';
 
@@ -36,8 +36,8 @@ const anyDelete = fc.record({
   canBeUndone: fc.boolean(),
 });
 
-test('after any deletes, the list covers them all, and only the last ten may repeat earlier ones', () => {
-  fc.assert(
+test('after any deletes, the list covers them all, and only the last ten may repeat earlier ones', async () => {
+  await fc.assert(
     fc.property(fc.array(anyDelete, { minLength: 30, maxLength: 60 }), (deletes) => {
       const all = deletes.map(({ table, from, length, isNamed, canBeUndone }, at) => ({
         ...loss(table >= 0 && isNamed ? `t${table}` : WHOLE_SOURCE, from, from + length),

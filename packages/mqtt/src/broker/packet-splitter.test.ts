@@ -1,5 +1,5 @@
 import { BoundedError } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { generate, type IPublishPacket } from 'mqtt-packet';
 import { expect, test } from 'vitest';
 import type { Message } from '../message.ts';
@@ -62,9 +62,9 @@ test('of a huge payload or huge properties, only the start is held', () => {
   ]);
 });
 
-test('any bytes give packets or an error of its own', () => {
+test('any bytes give packets or an error of its own', async () => {
   const byte = fc.constantFrom(0, 1, 2, 5, 0x30, 0x32, 0x34, 0x80, 0xff);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(byte), fc.constantFrom(4, 5), (bytes, version) => {
       try {
         split(Buffer.from(bytes), version, 3);

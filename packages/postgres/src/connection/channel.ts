@@ -86,8 +86,7 @@ export class Channel {
       const message = this.peek();
       if (message !== undefined) return message;
       if (this.#nextInput === undefined) this.#readOn();
-      let wake!: () => void;
-      const woken = new Promise<void>((resolve) => (wake = resolve));
+      const { promise: woken, resolve: wake } = Promise.withResolvers<void>();
       this.#onInput = wake;
       signal.addEventListener('abort', wake);
       await woken;

@@ -4,7 +4,7 @@ import { Duplex } from 'node:stream';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { ScramChallenge, ScramProof } from '@tdnode/contracts';
 import type { DataService } from '@tdnode/coordinator';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { PostgresError } from '../wire/errors.ts';
 import { MessageWriter } from '../wire/message-writer.ts';
@@ -125,7 +125,7 @@ test('any change to the messages of a login ends in an error with an SQLSTATE', 
     removed: fc.option(fc.nat(8), { freq: 2 }),
   });
   const edits = fc.array(edit, { minLength: 1, maxLength: 3 });
-  const property = fc.asyncProperty(logins, edits, async ([valid, address], changes) => {
+  const property = fc.property(logins, edits, async ([valid, address], changes) => {
     const steps = [...valid];
     for (const { step, at, added, removed } of changes) {
       const before = steps[step % steps.length]!;

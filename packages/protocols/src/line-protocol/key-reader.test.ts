@@ -1,5 +1,5 @@
 import { writeSeriesKey } from '@tdnode/coordinator';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readSeriesKey } from './key-reader.ts';
 
@@ -22,14 +22,14 @@ test('a series has one canonical text, however its key was written', () => {
   }
 });
 
-test('the fast path and the escape path parse keys alike', () => {
+test('the fast path and the escape path parse keys alike', async () => {
   const piece = fc.constantFrom('m', 'a', 'b', ',', ',', '=', '=', 'é', 'time');
   // `\q` is not an escape, but its backslash forces the escape path.
   const careful = (text: string) => {
     const key = read(String.raw`\q${text}`);
     return typeof key === 'string' ? key : { ...key, measurement: key.measurement.slice(2) };
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 12 }), (pieces) => {
       const text = `m${pieces.join('')}`;
       const key = read(text);

@@ -1,5 +1,5 @@
 import { PointBatch } from '@tdnode/coordinator';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { LineParser } from './line-parser.ts';
 import type { TimeUnit } from './time-unit.ts';
@@ -124,7 +124,7 @@ test('a refused line has a reason and does not affect other lines', () => {
   ]);
 });
 
-test('the fast path validates numbers and timestamps like the general path', () => {
+test('the fast path validates numbers and timestamps like the general path', async () => {
   const spelling = fc.oneof(
     fc.double({ noNaN: true, noDefaultInfinity: true }).map(String),
     fc.tuple(fc.integer(), fc.nat(1e6)).map(([whole, part]) => `${whole}.${part}`),
@@ -147,7 +147,7 @@ test('the fast path validates numbers and timestamps like the general path', () 
     ),
   );
   const batch = new PointBatch();
-  fc.assert(
+  await fc.assert(
     fc.property(spelling, fc.constantFrom('1.5', '2i'), (value, before) => {
       const [, ...second] = read(`m a=${before},b=1 1\nm a=${value},b=2 2`, 's', batch);
       const alone = read(`m a=${value},b=2 2`, 's');
@@ -185,14 +185,14 @@ test('the fast path validates strings and booleans like the general path', () =>
   for (const value of [...words, ...others]) check('t', value);
 });
 
-test('any point round-trips, and arbitrary bytes yield rows or refusals', () => {
+test('any point round-trips, and arbitrary bytes yield rows or refusals', async () => {
   const name = fc
     .string({ minLength: 1, maxLength: 8 })
     .filter((text) => !/[\n\r\t\\#"]/u.test(text));
   const escape = (text: string): string => text.replaceAll(/[,= ]/gu, String.raw`\$&`);
   const value = fc.double({ noNaN: true, noDefaultInfinity: true });
   const batch = new PointBatch();
-  fc.assert(
+  await fc.assert(
     fc.property(name, name, value, fc.nat(2 ** 40), (measurement, field, number, time) => {
       const text = `${escape(measurement)} ${escape(field)}=${number} ${time}`;
       expect(read(text, 's', batch)).toEqual([[measurement, { [field]: number + 0 }, time, 1]]);
@@ -200,7 +200,7 @@ test('any point round-trips, and arbitrary bytes yield rows or refusals', () => 
     { numRuns: 2000, seed: 1 },
   );
   const piece = fc.constantFrom('m', ',', '=', ' ', '\\', '"', '1', 'i', 't', '\n', '.', '-', 'é');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 40 }), (pieces) => {
       const answers = read(pieces.join(''), 'ns', batch);
       expect(answers.length).toBeLessThanOrEqual(pieces.length);

@@ -1,5 +1,5 @@
 /** OpenTelemetry's metrics, from both forms of the protocol. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PbfWriter } from 'pbf';
 import { expect, test } from 'vitest';
 import { BadRequestError } from '../failure.ts';
@@ -144,10 +144,10 @@ test('other fields may lie between the messages of a list', () => {
   expect(pointsOfRequest(decodeRequest(body))).toMatchObject([wanted, wanted]);
 });
 
-test('arbitrary bytes and arbitrary JSON yield points or refusals', () => {
+test('arbitrary bytes and arbitrary JSON yield points or refusals', async () => {
   const valid = packed();
   const change = fc.tuple(fc.nat(valid.length - 1), fc.nat(255));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 5 }), fc.jsonValue(), (changes, value) => {
       const bytes = Uint8Array.from(valid);
       for (const [at, byte] of changes) bytes[at] = byte;

@@ -1,6 +1,6 @@
 /** Each kind of invalid metric gets the error code observed from 2.1.2. */
 import { TaosError } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { checkDatabase, readMetrics } from './metric.ts';
 
@@ -68,8 +68,8 @@ test('the database name must be present and not too long', () =>
     undefined,
   ]));
 
-test('arbitrary JSON yields metrics or a refusal', () =>
-  fc.assert(
+test('arbitrary JSON yields metrics or a refusal', async () =>
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.constantFrom(...Object.keys(good)), (value, key) => {
       for (const one of [value, { ...good, [key]: value }])
         expect(codeOf(() => read(one))).toSatisfy(

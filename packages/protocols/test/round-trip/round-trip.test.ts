@@ -7,7 +7,7 @@ import { SqlClient } from '@tdnode/client';
 import { SqlType, isStringType, sqlTypes, ticksPerSecond } from '@tdnode/common';
 import { startDnode } from '@tdnode/testcluster';
 import { isFull } from '@tdnode/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { LocalShell } from '../../../taos/test/local-shell.ts';
 import { SocketClient } from '../../../websocket/test/websocket-client.ts';
@@ -43,35 +43,34 @@ const sorted = (table) =>
 /** One seed's database, and the rows that it must hold. */
 class Run {
   rows = [];
+  #seed;
   #draws;
 
   constructor(seed) {
+    this.#seed = seed;
     this.#draws = seed * 1_000_000;
+  }
+
+  async draw(arbitrary) {
+    const [value] = await fc.sample(fc.noBias(arbitrary), { seed: this.#draws++, numRuns: 1 });
+    return value;
+  }
+
+  async create() {
     const numeric = anyColumn('value').filter(({ type }) =>
       ['signed', 'unsigned', 'float'].includes(sqlTypes[type].family),
     );
     // Every row has `id`, since line protocol has no point without a field.
     const columns = [
-      this.draw(numeric),
+      await this.draw(numeric),
       { name: 'id', type: SqlType.INT },
       { name: 'raw', type: SqlType.VARBINARY, length: 12 },
-      ...NAMES.slice(0, 5).map((name) => this.draw(anyColumn(name))),
     ];
-    this.bench = {
-      ...clients,
-      db: `seed${seed}`,
-      precision: ['ms', 'us', 'ns'][seed % 3],
-      columns,
-    };
-  }
-
-  draw(arbitrary) {
-    return fc.sample(arbitrary, { seed: this.#draws++, numRuns: 1, unbiased: true })[0];
-  }
-
-  async create() {
-    const { http, db, precision, columns } = this.bench;
-    await http.sql(
+    for (const name of NAMES.slice(0, 5)) columns.push(await this.draw(anyColumn(name)));
+    const db = `seed${this.#seed}`;
+    const precision = ['ms', 'us', 'ns'][this.#seed % 3];
+    this.bench = { ...clients, db, precision, columns };
+    await clients.http.sql(
       `create database ${db} keep 36500 precision '${precision}'`,
       `create table ${db}.s (ts timestamp, ${columns.map(definitionOf).join()}) tags (way binary(32))`,
     );
@@ -80,45 +79,38 @@ class Run {
   /** Drops a column, adds one, or both, which moves it to the end with another type and no values. */
   async changeSchema() {
     const { http, db, columns } = this.bench;
-    const name = String(this.draw(fc.constantFrom(...NAMES)));
+    const name = String(await this.draw(fc.constantFrom(...NAMES)));
     const kept = columns.filter((column) => column.name !== name);
     if (kept.length < columns.length) await http.sql(`alter table ${db}.s drop column \`${name}\``);
     for (const { values } of this.rows) values.delete(name);
-    const added = kept.length < 6 || this.draw(fc.boolean()) ? [this.draw(anyColumn(name))] : [];
+    const added =
+      kept.length < 6 || (await this.draw(fc.boolean())) ? [await this.draw(anyColumn(name))] : [];
     for (const column of added)
       await http.sql(`alter table ${db}.s add column ${definitionOf(column)}`);
     this.bench = { ...this.bench, columns: [...kept, ...added] };
   }
 
-  newRow(id, { sendsSamples = false, canSpell = () => true }) {
+  async newRow(id, { sendsSamples = false, canSpell = () => true }) {
     const { columns, precision } = this.bench;
     const perMs = BigInt(ticksPerSecond(precision)) / 1000n;
-    const ms =
-      this.draw(
-        fc.constantFrom(
-          1_700_000_000_000n,
-          ...(sendsSamples ? [] : [-86_400_000n, 1_500_000_000n]),
-        ),
-      ) + BigInt(id * 1001);
+    const starts = [1_700_000_000_000n, ...(sendsSamples ? [] : [-86_400_000n, 1_500_000_000n])];
+    const ms = (await this.draw(fc.constantFrom(...starts))) + BigInt(id * 1001);
     const given = (column) =>
       this.draw(
         anyValue(column).filter(
           (value) => canSpell(value, column) && !(sendsSamples && value === null),
         ),
       );
-    const values = (sendsSamples ? columns.slice(0, 1) : columns).map((column) => [
-      column.name,
-      column.name === 'id' ? BigInt(id) : given(column),
-    ]);
-    return { time: ms * perMs + (sendsSamples ? 0n : perMs - 1n), values: new Map(values) };
+    const values = new Map();
+    for (const column of sendsSamples ? columns.slice(0, 1) : columns)
+      values.set(column.name, column.name === 'id' ? BigInt(id) : await given(column));
+    return { time: ms * perMs + (sendsSamples ? 0n : perMs - 1n), values };
   }
 
   async write(way, wayIn) {
     const { http, db, columns } = this.bench;
-    const sent = Array.from({ length: ROWS_PER_WAY }, (_, id) => ({
-      way,
-      ...this.newRow(id, wayIn),
-    }));
+    const sent = [];
+    for (let id = 0; id < ROWS_PER_WAY; id++) sent.push({ way, ...(await this.newRow(id, wayIn)) });
     const acknowledged = await wayIn.write(sent, this.bench, way);
     const found = new Set(
       (await readTyped(this.bench)).filter((row) => row[0] === way).map((row) => row[1]),
@@ -155,12 +147,12 @@ class Run {
 test.each(Array.from({ length: SEEDS }, (_, i) => FIRST_SEED + i))('seed %d', async (seed) => {
   const run = new Run(seed);
   await run.create();
-  for (const [way, wayIn] of run.draw(
+  for (const [way, wayIn] of await run.draw(
     fc.shuffledSubarray(Object.entries(writePaths), { minLength: Object.keys(writePaths).length }),
   )) {
     await run.write(way, wayIn);
     expect(sorted(await readTyped(run.bench)), `after ${way}`).toEqual(run.expected());
-    if (run.draw(fc.boolean())) await run.changeSchema();
+    if (await run.draw(fc.boolean())) await run.changeSchema();
   }
   expect(run.rows.length).toBeGreaterThan(3 * ROWS_PER_WAY);
   for (const [way, { read, isJson }] of Object.entries(readPaths))

@@ -1,6 +1,6 @@
 /** Columns of every type, and the values that are awkward for them: their extremes, and some just beyond. */
 import { SqlType, isStringType, sqlTypes, typeName, varbinaryText } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** Integers, booleans and timestamps are bigints; VARBINARY values are spelled as `\x7F82`. */
 export type Value = bigint | number | string | null;

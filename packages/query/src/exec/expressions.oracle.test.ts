@@ -4,7 +4,7 @@
  */
 import { SqlType } from '@tdnode/common';
 import { isFull } from '@tdnode/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { column, query, text } from '../../test/world.ts';
 import type { Value, World } from '../../test/world.ts';
@@ -220,7 +220,7 @@ const bag = (rows: readonly (readonly Value[])[]): string[] =>
 
 test('expressions in the select list and in where', async () => {
   await fc.assert(
-    fc.asyncProperty(samples, number, string, truth, async ({ world, rows }, n, s, filter) => {
+    fc.property(samples, number, string, truth, async ({ world, rows }, n, s, filter) => {
       const sql = `select ts, abs(0) + ${n.sql}, concat(${s.sql}, 'x') from st where ${filter.sql}`;
       const answer = await query(sql, world);
       const expected = rows
@@ -243,7 +243,7 @@ function groups(rows: readonly Row[], key: (row: Row) => string): Row[][] {
 
 test('partitions by expressions, in windows too, and distinct values', async () => {
   await fc.assert(
-    fc.asyncProperty(samples, number, string, async ({ world, rows }, n, s) => {
+    fc.property(samples, number, string, async ({ world, rows }, n, s) => {
       const start = ({ ts }: Row): number => Math.floor(ts / 700) * 700;
       const windows = groups(rows, (row) => JSON.stringify([start(row), n.of(row)])).map(
         (list): Value[] => {
@@ -268,7 +268,7 @@ test('partitions by expressions, in windows too, and distinct values', async () 
 
 test('order by expressions', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       samples,
       number,
       fc.boolean(),
@@ -325,7 +325,7 @@ test('series functions', async () => {
       row.map((value) => (typeof value === 'number' ? Number(value.toPrecision(14)) + 0 : value)),
     );
   await fc.assert(
-    fc.asyncProperty(samples, async ({ world, rows }) => {
+    fc.property(samples, async ({ world, rows }) => {
       const expected = groups(rows, ({ table }) => table).flatMap(seriesOf);
       const sql = `select tbname, ts, ${calls} from st partition by tbname`;
       expect(bag(rounded((await query(sql, world)).rows))).toEqual(bag(rounded(expected)));
@@ -336,7 +336,7 @@ test('series functions', async () => {
 
 test('mode, unique, tail, histogram, elapsed', async () => {
   await fc.assert(
-    fc.asyncProperty(samples, async ({ world, rows }) => {
+    fc.property(samples, async ({ world, rows }) => {
       const values = rows.flatMap(({ a }) => (a === null ? [] : [a]));
       const count = (value: number): number => values.filter((other) => other === value).length;
       const best = values.toSorted((x, y) => count(y) - count(x) || x - y)[0];

@@ -6,7 +6,7 @@
 import { SqlType } from '@tdnode/common';
 import type { TagValue } from '@tdnode/common';
 import { isFull } from '@tdnode/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { column, query, text } from '../../test/world.ts';
 import type { Value, World } from '../../test/world.ts';
@@ -156,7 +156,7 @@ const SEED = { seed: 4711, numRuns: isFull ? 300 : 150 };
 
 test('projections', async () => {
   await fc.assert(
-    fc.asyncProperty(samples, filters, async ({ world, rows }, filter) => {
+    fc.property(samples, filters, async ({ world, rows }, filter) => {
       const expected = rows
         .filter(filter.passes)
         .map((row): Value[] => [row.ts, row.a, row.s, row.g, row.table]);
@@ -174,7 +174,7 @@ test('order and limits', async () => {
     desc: fc.boolean(),
   });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       samples,
       filters,
       limits,
@@ -227,7 +227,7 @@ function groups<K, R>(rows: readonly R[], key: (row: R) => K): [K, R[]][] {
 
 test('aggregates: ungrouped, by tag, by name, by column, by window', async () => {
   await fc.assert(
-    fc.asyncProperty(samples, filters, async ({ world, rows }, filter) => {
+    fc.property(samples, filters, async ({ world, rows }, filter) => {
       const passed = rows.filter(filter.passes);
       const check = async (
         clause: string,
@@ -273,7 +273,7 @@ test('a limit gives each group the first windows of the full result', async () =
     calls: fc.constantFrom('count(*), min(a), avg(f)', 'sum(a)', 'last(a), first(f)'),
   });
   await fc.assert(
-    fc.asyncProperty(samples, filters, limits, async ({ world }, filter, drawn) => {
+    fc.property(samples, filters, limits, async ({ world }, filter, drawn) => {
       const { limit, offset, desc, window, calls } = drawn;
       const order = desc ? ' order by ts desc' : '';
       const cut = ` limit ${limit} offset ${offset}`;
@@ -294,7 +294,7 @@ test('a limit gives each group the first windows of the full result', async () =
 
 test('first, last, last_row, top, bottom', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       samples,
       filters,
       fc.integer({ min: 1, max: 6 }),

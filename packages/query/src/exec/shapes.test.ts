@@ -4,7 +4,7 @@
  */
 import { SqlType } from '@tdnode/common';
 import { isFull } from '@tdnode/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { column, query } from '../../test/world.ts';
 import type { Value, World } from '../../test/world.ts';
@@ -105,7 +105,7 @@ function summary(rows: readonly Row[]): Value[][] {
 const SUMMARY = 'count(*), count(a), sum(a), min(f), max(f)';
 
 test('an outer select over rows of many tables', async () => {
-  const property = fc.asyncProperty(samples, filters, filters, async (sample, inner, outer) => {
+  const property = fc.property(samples, filters, filters, async (sample, inner, outer) => {
     const from = `(select ts, f, a, g from st where ${inner.sql('')})`;
     const left = sample.rows.filter(inner.passes).filter(outer.passes);
     const where = `where ${outer.sql('')}`;
@@ -128,7 +128,7 @@ test('an outer select over rows of many tables', async () => {
 });
 
 test('an outer select over selects: aggregates of aggregates, groups, order and limits', async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     samples,
     filters,
     fc.nat({ max: 20 }),
@@ -162,7 +162,7 @@ test('an outer select over selects: aggregates of aggregates, groups, order and 
 });
 
 test('joins of two and three tables', async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     samples,
     filters,
     filters,
@@ -220,7 +220,7 @@ test('joins of two and three tables', async () => {
 });
 
 test('joins of supertables by time and tag, and of subqueries with repeated times', async () => {
-  const property = fc.asyncProperty(samples, filters, async ({ world, rows }, filter) => {
+  const property = fc.property(samples, filters, async ({ world, rows }, filter) => {
     const left = rows.filter(filter.passes);
     const byTag = await query(
       `select x.ts, x.a, y.f from st x, st2 y where x.ts = y.ts and x.g = y.g and ${filter.sql('x.')}`,
@@ -257,7 +257,7 @@ test('joins of supertables by time and tag, and of subqueries with repeated time
 });
 
 test('unions, at the top level and in subqueries', async () => {
-  const property = fc.asyncProperty(samples, filters, async ({ world, tables, rows }, filter) => {
+  const property = fc.property(samples, filters, async ({ world, tables, rows }, filter) => {
     const union = `select ts, a from t0 where ${filter.sql('')} union all select ts, a from t1`;
     const answer = await query(union, world);
     const expected = [...tables[0]!.filter(filter.passes), ...tables[1]!];

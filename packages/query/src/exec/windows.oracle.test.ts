@@ -3,7 +3,7 @@
  * against a naive evaluator, with random rows, block sizes and filters.
  */
 import { SqlType } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { column, query } from '../../test/world.ts';
 import type { Value, World } from '../../test/world.ts';
@@ -87,7 +87,7 @@ async function against(
   from = samples,
 ): Promise<void> {
   await fc.assert(
-    fc.asyncProperty(from, (sample) =>
+    fc.property(from, (sample) =>
       check(sample, sqlOf(`a >= ${sample.least}`), expected(sample.rows)),
     ),
     { seed: SEED, numRuns: 200 },

@@ -13,7 +13,7 @@ import {
   type Vector,
 } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { makeVector } from '../../test/array-scan.ts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
@@ -176,9 +176,9 @@ const splitCases = cases.flatMap(([name, types]) =>
 
 test.each(splitCases)(
   '%s of type %i, typed state %s: merged partial states give the same result',
-  (name, type, isTyped) => {
+  async (name, type, isTyped) => {
     const call = callOf(name, type, isTyped);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(inputOf(name, type), { minLength: 1, maxLength: ROWS_MAX }),
         pieces,
@@ -230,9 +230,9 @@ function divide(rows: number, cuts: readonly number[]): [number, number][] {
 }
 
 const withStats = cases.filter(([name]) => findFunction(name)!.doc.statistics !== 'none');
-test.each(withStats)('%s: block statistics give the same result as the rows', (name) => {
+test.each(withStats)('%s: block statistics give the same result as the rows', async (name) => {
   const call = callOf(name, SqlType.INT);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(valuesOf(SqlType.INT), { minLength: 1, maxLength: 30 }),
       pieces,
@@ -288,9 +288,9 @@ test.each(
       ? []
       : types.map((type): [string, SqlType] => [name, type]),
   ),
-)('%s of type %i: resultOf a complete state equals the result', (name, type) => {
+)('%s of type %i: resultOf a complete state equals the result', async (name, type) => {
   const call = callOf(name, type);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(inputOf(name, type), { minLength: 1, maxLength: 9 }), (values) => {
       const vector = makeVector(type, values);
       const ts = Float64Array.from(values, (_, i) => i);

@@ -1,5 +1,5 @@
 /** Many lists that grow side by side behave like plain arrays, at any length. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { numbersOf, ValueLists } from './value-lists.ts';
 
@@ -10,8 +10,8 @@ const step = fc.record({
   isCleared: fc.nat(20).map((n) => n === 0),
 });
 
-test('append, clear, read', () => {
-  fc.assert(
+test('append, clear, read', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const lists = new ValueLists();
       lists.grow(SLOTS);

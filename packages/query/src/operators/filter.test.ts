@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Condition } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import type { ScanBlock } from '../scan.ts';
@@ -82,8 +82,8 @@ function passes(condition: Condition, row: readonly number[]): boolean {
   return x === x && (x >= tested.low && x <= tested.high) !== tested.negated;
 }
 
-test('select and count agree with testing each row', () => {
-  fc.assert(
+test('select and count agree with testing each row', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(value, value), { minLength: 1, maxLength: 200 }),
       conditions,

@@ -1,6 +1,6 @@
 /** A table of keys numbers, finds, returns and orders keys as a map and a sort would. */
 import { SqlType, vectorValue, type TagValue } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { makeVector } from '../../test/array-scan.ts';
 import { compareKeys } from '../sort/row-order.ts';
@@ -31,8 +31,8 @@ const inputs = fc.array(fc.constantFrom(...VALUES.keys()), { maxLength: 3 }).cha
 const textOf = (row: readonly TagValue[]): string =>
   row.map((value) => (value === null ? 'null' : `[${String(value)}]`)).join();
 
-test('groups are the distinct keys in order of appearance', () => {
-  fc.assert(
+test('groups are the distinct keys in order of appearance', async () => {
+  await fc.assert(
     fc.property(inputs, ({ types, added, sought }) => {
       const vectorsOf = (rows: readonly TagValue[][]) =>
         types.map((type, k) =>

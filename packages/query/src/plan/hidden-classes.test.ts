@@ -1,7 +1,6 @@
 /**
- * Plans of equal statements must share V8 hidden classes. Node 20 creates a new class, at 6 µs
- * each, for every object with properties after a spread (`{ ...base, more }`), and code that reads
- * such objects is slow too. `{ more, ...base }` costs nothing.
+ * Plans of equal statements must share V8 hidden classes. A new class takes microseconds to create,
+ * and code that meets objects of many classes is slow.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';

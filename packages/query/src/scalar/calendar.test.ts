@@ -1,5 +1,5 @@
 import { SqlType } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { call, refusal, resultType, typed } from '../../test/scalar-call.ts';
 import type { Plain, Typed } from '../../test/scalar-call.ts';
@@ -155,7 +155,7 @@ test.each(MOVES)('%s %j in %s of %s', (name, pattern, zone, input, output) => {
   expect([BigInt(ns!), none]).toEqual([BigInt(ms(output)) * 1_000_000n, null]);
 });
 
-test('buckets of any width and origin are exact in nanoseconds', () => {
+test('buckets of any width and origin are exact in nanoseconds', async () => {
   const instant = fc.bigInt({ min: -(2n ** 62n), max: 2n ** 62n });
   const width = fc.oneof(
     fc.bigInt({ min: 1n, max: 10n ** 7n }),
@@ -163,7 +163,7 @@ test('buckets of any width and origin are exact in nanoseconds', () => {
     fc.bigInt({ min: 1n, max: 10n ** 7n }).map((n) => n * 1_000_000n),
     fc.bigInt({ min: 1n, max: 400n }).map((n) => n * 86_400_000_000_000n),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(width, instant, instant, (ticks, at, origin) => {
       const [start] = call('time_bucket', [ticks, time(at), time(origin)], { precision: 'ns' });
       expect(BigInt(start!)).toBe(at - ((((at - origin) % ticks) + ticks) % ticks));

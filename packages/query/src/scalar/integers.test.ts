@@ -1,5 +1,5 @@
 import { SqlType } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { call, refusal, resultType, typed } from '../../test/scalar-call.ts';
 import type { Plain, Typed } from '../../test/scalar-call.ts';
@@ -76,12 +76,12 @@ test.each<[string, (x: bigint, y: bigint) => bigint | null]>([
   ['&', (x, y) => x & y],
   ['|', (x, y) => x | y],
   ['^', (x, y) => x ^ y],
-])('%s agrees with big integers', (name, exact) => {
+])('%s agrees with big integers', async (name, exact) => {
   const plain = (value: bigint) => (Number.isSafeInteger(Number(value)) ? Number(value) : value);
   const integer = fc
     .constantFrom(2n ** 8n, 2n ** 33n, 2n ** 53n, MAX)
     .chain((max) => fc.bigInt({ min: -max, max }));
-  fc.assert(
+  await fc.assert(
     fc.property(integer, integer, (x, y) => {
       const expected = exact(x, y);
       const run = () => call(name, [big(plain(x)), big(plain(y))]);

@@ -78,7 +78,8 @@ function readerOf(argument: Argument): (row: number) => JsonValue | null {
 function orderOf(a: JsonValue, b: JsonValue): number | undefined {
   if (kindOf(a) !== kindOf(b)) return undefined;
   if (a instanceof Uint8Array) return Buffer.compare(a, b as Uint8Array);
-  return a < b ? -1 : a > b ? 1 : 0;
+  const other = b as typeof a;
+  return a < other ? -1 : a > other ? 1 : 0;
 }
 
 function truths(

@@ -1,5 +1,5 @@
 import { SqlType } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Operand } from './operands.ts';
 
@@ -23,8 +23,8 @@ function operandOf(text: string): Operand {
 const letters = (minLength: number, maxLength: number) =>
   fc.string({ unit: fc.constantFrom('a', 'a', 'a', 'a', 'b'), minLength, maxLength, size: 'max' });
 
-test('searches find what those of JavaScript do', () => {
-  fc.assert(
+test('searches find what those of JavaScript do', async () => {
+  await fc.assert(
     fc.property(letters(0, 200), letters(1, 14), (text, part) => {
       const [whole, sought] = [operandOf(text), operandOf(part)];
       const found = [whole.find(sought, whole.start), whole.findLast(sought, whole.end)];

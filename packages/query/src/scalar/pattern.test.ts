@@ -1,6 +1,6 @@
 /** Checks patterns against JavaScript's RegExp, where both have the same meaning. */
 import { Account, TaosError } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Pattern } from './pattern.ts';
 
@@ -32,8 +32,8 @@ const texts = fc
   .array(fc.constantFrom('a', 'b', 'é', '.', '1', ' '), { maxLength: 7 })
   .map((parts) => parts.join(''));
 
-test('a string matches if the same RegExp does', () => {
-  fc.assert(
+test('a string matches if the same RegExp does', async () => {
+  await fc.assert(
     fc.property(patterns, texts, (pattern, text) => {
       fc.pre(pattern.length <= 100);
       expect(matches(pattern, text)).toBe(new RegExp(pattern, 'u').test(text));

@@ -1,7 +1,7 @@
 /** A search of a whole vector agrees with a test of each string. */
 import { SqlType, matchesLike, withEscapedWildcards, type StrVector } from '@tdnode/common';
 import { ownChunk, wordsOf, type RowBits } from '@tdnode/kernels';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { makeVector } from '../../test/array-scan.ts';
 import { markEqual, markLike } from './text-search.ts';
@@ -39,8 +39,8 @@ function expectMarks(
   expect(marks.slice(rows.from)).toEqual(expected.slice(rows.from));
 }
 
-test('like', () => {
-  fc.assert(
+test('like', async () => {
+  await fc.assert(
     fc.property(
       columns,
       patterns,
@@ -58,8 +58,8 @@ test('like', () => {
   );
 });
 
-test('= and <>', () => {
-  fc.assert(
+test('= and <>', async () => {
+  await fc.assert(
     fc.property(columns, strings, fc.boolean(), (values, other, negated) => {
       const wanted = values[3] ?? other;
       expectMarks(

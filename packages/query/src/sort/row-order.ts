@@ -175,5 +175,8 @@ function compareStrings(a: StrVector, i: number, b: StrVector, j: number): numbe
 export function compareKeys(a: TagValue, b: TagValue): number {
   if (a === null || b === null) return a === b ? 0 : a === null ? -1 : 1;
   if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b);
-  return a < b ? -1 : a > b ? 1 : 0;
+  // The values of one key have the same type, so neither is a string.
+  const x = a as number | bigint;
+  const y = b as number | bigint;
+  return x < y ? -1 : x > y ? 1 : 0;
 }

@@ -161,7 +161,10 @@ test.each(slices)('cases %i to %i', async (from, to) => {
       results.set('with little memory', crampedResult);
     }
     const [expected, ...actuals] = await Promise.all([answer, ...results.values()]);
-    if (actuals.every(isAmbiguous)) return void ambiguous++;
+    if (actuals.every(isAmbiguous)) {
+      ambiguous++;
+      return;
+    }
     if (expected.length > 0) nonEmpty++;
     const faults = typeof expected === 'string' ? [expected] : [];
     if (typeof expected !== 'string')

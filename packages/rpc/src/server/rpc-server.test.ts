@@ -50,12 +50,6 @@ const small = call({
 });
 const rows = stream({ name: 'test.rows', request: word, isIdempotent: true });
 
-function deferred(): { promise: Promise<void>; resolve: () => void } {
-  let resolve = (): void => {};
-  const promise = new Promise<void>((done) => (resolve = done));
-  return { promise, resolve };
-}
-
 function refusalOf(promise: Promise<unknown>): Promise<TaosError> {
   return promise.then(
     () => expect.unreachable(),
@@ -363,11 +357,11 @@ test('an incomplete request reaches no handler and does not affect other request
 });
 
 test("a call times out, and its handler's signal is aborted", async () => {
-  const { promise: gone, resolve } = deferred();
+  const { promise: gone, resolve } = Promise.withResolvers<void>();
   const endPoint = await serve((server) =>
-    server.handle(echo, (request, { signal }) => {
+    server.handle(echo, (_, { signal }) => {
       signal.addEventListener('abort', () => resolve());
-      return new Promise(() => void request);
+      return new Promise(() => {});
     }),
   );
   const error = await refusalOf(
@@ -426,7 +420,7 @@ test('only an idempotent call is retried when its socket breaks', async () => {
 });
 
 test('drop fails the pending calls', async () => {
-  const { promise: reached, resolve } = deferred();
+  const { promise: reached, resolve } = Promise.withResolvers<void>();
   const endPoint = await serve((server) =>
     server.handle(echo, () => {
       resolve();
@@ -452,7 +446,7 @@ function counted(
   cancelled: Promise<void>;
 } {
   let produced = 0;
-  const { promise, resolve } = deferred();
+  const { promise, resolve } = Promise.withResolvers<void>();
   const items = {
     async *[Symbol.asyncIterator]() {
       for (; produced < limit; produced++) yield new Uint8Array(size).fill(produced & 255);
@@ -507,7 +501,7 @@ test('a slow reader applies back-pressure, and leaving the loop cancels the send
 
 test("dropping a caller ends its paused stream and its waiting call, and no other caller's", async () => {
   const [lost, kept] = [counted(1_000_000, 1000), counted(1_000_000, 20)];
-  const { promise: reached, resolve } = deferred();
+  const { promise: reached, resolve } = Promise.withResolvers<void>();
   let signal: AbortSignal | undefined;
   let server: RpcServer | undefined;
   const fragment = { ...rows, lane: 'query' } as const;
@@ -559,8 +553,7 @@ test('errors before and during a stream reach the reader', async () => {
   });
   const { client: rpcClient } = client();
   const read = async (name: string): Promise<void> => {
-    for await (const frame of rpcClient.stream(endPoint, { ...rows, name }, { word: '' }))
-      void frame;
+    for await (const _ of rpcClient.stream(endPoint, { ...rows, name }, { word: '' })) continue;
   };
   expect(await refusalOf(read('test.rows'))).toMatchObject({ code: 528 });
   expect(await refusalOf(read('test.refused'))).toBeInstanceOf(RedirectError);

@@ -59,7 +59,7 @@ async function writeFrame(
 ): Promise<void> {
   if (response.destroyed) return;
   const header = frameHeader(kind, payload.length);
-  // The socket is corked, not the response: from Node.js 22 on, a corked response has a buffer of its own and can
+  // The socket is corked, not the response: a corked response has a buffer of its own and can
   // return false from write() although the socket never fills, so that no `drain` follows.
   const { socket } = response;
   socket?.cork();

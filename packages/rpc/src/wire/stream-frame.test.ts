@@ -1,12 +1,12 @@
 import { TaosError } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { FrameKind, FrameReader, frameHeader, type Frame } from './stream-frame.ts';
 
-test('frames are reassembled however the bytes are split', () => {
+test('frames are reassembled however the bytes are split', async () => {
   const frames = fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 8 });
   const cuts = fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1, maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(frames, cuts, (payloads, sizes) => {
       const bytes = Buffer.concat(
         payloads.flatMap((payload) => [frameHeader(FrameKind.item, payload.length), payload]),

@@ -70,11 +70,8 @@ export class MemoryGovernor {
         'the resident memory cannot be measured without /proc: memoryLimit covers only memtables, caches, queries and buffers',
       );
     this.adjust();
-    void new Ticker(
-      this.#options.clock,
-      PERIOD_MS,
-      () => this.adjust() > this.#options.caps.total / 2,
-    );
+    // oxlint-disable-next-line no-new -- it starts itself, and is never stopped
+    new Ticker(this.#options.clock, PERIOD_MS, () => this.adjust() > this.#options.caps.total / 2);
   }
 
   /** Sets the limits for the memory in use now; returns the resident bytes. */

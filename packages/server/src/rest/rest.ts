@@ -93,11 +93,11 @@ export async function startRest(
   logger.info('HTP', `HTTP server listening on port ${port}`);
   rest
     .loadFramework(() => threads.untilIdle())
-    .catch((error: unknown) => {
-      logger.error('HTP', `HTTP requests cannot be served: ${reasonOf(error)}`);
-    });
+    .catch((error) => logger.error('HTP', `HTTP requests cannot be served: ${reasonOf(error)}`));
   return {
     workerPoints: () => workers?.counts.points ?? 0,
-    close: async () => void (await Promise.all([rest.close(), workers?.close()])),
+    close: async () => {
+      await Promise.all([rest.close(), workers?.close()]);
+    },
   };
 }

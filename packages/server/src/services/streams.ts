@@ -21,7 +21,9 @@ export function newStreams(parts: Parts): StreamRunner {
     logger,
     definitions: () => dnode.streams,
     isOn: () => settings.config.stream === 1,
-    finish: async ({ id }) => void (await dnode.mnode.execute(`kill stream ${id}`, ROOT)),
+    finish: async ({ id }) => {
+      await dnode.mnode.execute(`kill stream ${id}`, ROOT);
+    },
     delays: {
       ratio: config.streamCompDelayRatio,
       maxMs: config.maxStreamCompDelay,

@@ -1,6 +1,6 @@
 /** Checks every form of timestamp in inserts into 'ns' databases against its ticks. */
 import { SqlType, readSubmit, ticksOfStored, timeZone, type Column } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { InsertCatalog, TableSchema } from './catalog.ts';
 import { ColumnBuffer } from './column-buffer.ts';
@@ -11,14 +11,14 @@ const time: Column = { name: 'ts', type: SqlType.TIMESTAMP, bytes: 8, colId: 1 }
 const value: Column = { name: 'v', type: SqlType.INT, bytes: 4, colId: 2 };
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-test('a 19-digit integer is read as its ticks', () => {
+test('a 19-digit integer is read as its ticks', async () => {
   const column = new ColumnBuffer(time, true, 'ns');
   column.reserve(1);
   const digits = fc.oneof(
     fc.bigInt({ min: 10n ** 18n, max: 4_607_182_409_999_999_999n }),
     fc.bigInt({ min: 1_609_459_199_999_999_990n, max: 1_609_459_210_000_000_010n }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(digits, (ticks) => {
       const sql = bytesOf(`(${ticks},1)`);
       expect(readNanoseconds(column, 0, sql, 1)).toBe(20);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { skipRows } from './skip.ts';
 
@@ -17,10 +17,10 @@ const rows = fc
   .tuple(fc.array(row, { minLength: 1 }), fc.constantFrom('', ' ', ' , ', '/* ( */'))
   .map(([list, separator]) => list.join(separator));
 
-test('rows end at their last parenthesis, wherever strings and parentheses lie in them', () => {
+test('rows end at their last parenthesis, wherever strings and parentheses lie in them', async () => {
   const property = fc.property(rows, fc.constantFrom('', ' t2 values (1)'), (text, rest) => {
     expect(skipped(text + rest)).toBe(Buffer.byteLength(text));
     expect(skipped(text.slice(0, -1))).toBe(-1);
   });
-  fc.assert(property, { seed: 4, numRuns: 500 });
+  await fc.assert(property, { seed: 4, numRuns: 500 });
 });

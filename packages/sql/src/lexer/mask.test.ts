@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isBlank, masked, splitScript } from './mask.ts';
 
@@ -14,9 +14,9 @@ test.each([
   expect(splitScript(text)).toEqual({ statements, rest });
 });
 
-test('a mask is as long as its text and hides strings and comments only', () => {
+test('a mask is as long as its text and hides strings and comments only', async () => {
   const parts = fc.constantFrom("'", '"', '`', '\\', '--', '/*', '*/', ';', '\n', 'a', ' ');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(parts), (pieces) => {
       const text = pieces.join('');
       const { mask } = masked(text);

@@ -27,7 +27,7 @@ test('dialect 3 has the escapes of TDengine 3', () => {
 
 test.each([2, 3] as const)(
   'an INSERT in dialect %i reads strings as the parser does',
-  (dialect) => {
+  async (dialect) => {
     const parts = fc.constantFrom(
       'a',
       ' ',
@@ -44,7 +44,7 @@ test.each([2, 3] as const)(
     const contents = fc.array(parts).map((all) => all.join(''));
     const reader = new TokenReader();
     reader.dialect = dialect;
-    fc.assert(
+    await fc.assert(
       fc.property(contents, (content) => {
         const token = `'${content}'`;
         const sql = Buffer.from(token);
@@ -64,9 +64,9 @@ test('in regular expressions a backslash is literal, except before a quote', () 
   expect(patternOf(`'a\\_b'`)).toBe('a\\_b');
 });
 
-test('each quoting function is inverted by its reader', () => {
+test('each quoting function is inverted by its reader', async () => {
   const texts = fc.string({ unit: fc.constantFrom('a', 'n', '%', '\n', ' ', "'", '"', '\\', 'é') });
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       expect(textOf(quoteEscaped(text), 2)).toBe(text);
       expect(textOf(quoteEscaped(text), 3)).toBe(text);

@@ -288,8 +288,8 @@ const { tree } = fc.letrec<{ tree: Expression }>((tie) => ({
   ),
 }));
 
-test('any expression prints as SQL that parses to it', () => {
-  fc.assert(
+test('any expression prints as SQL that parses to it', async () => {
+  await fc.assert(
     fc.property(tree, (expression) => {
       const statement = parseStatement(`delete from t where ${printExpression(expression)}`, {
         dialect: 2,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Follower } from './follower.ts';
 
@@ -31,12 +31,12 @@ test('returning to probe forgets the appends in flight', () => {
   expect([follower.next, follower.inFlightBytes, follower.inFlightCount]).toEqual([1, 0, 0]);
 });
 
-test('in-flight appends stay within the window, but one can always be sent', () => {
+test('in-flight appends stay within the window, but one can always be sent', async () => {
   const event = fc.oneof(
     fc.record({ kind: fc.constant('send' as const), bytes: fc.integer({ min: 1, max: 300 }) }),
     fc.record({ kind: fc.constant('ack' as const), ahead: fc.nat(4) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event), (events) => {
       const follower = new Follower(2, 1);
       follower.recordAccepted(0, 1);

@@ -1,5 +1,5 @@
 /** Compares the quorum arithmetic with brute-force enumeration of all subsets. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { countVotes, effectiveQuorum, majority, quorumVersion } from './quorum.ts';
 
@@ -15,8 +15,8 @@ function slowQuorumVersion(matched: readonly number[], count: number): number {
   return best;
 }
 
-test('quorumVersion is the highest version that any subset of that size has', () => {
-  fc.assert(
+test('quorumVersion is the highest version that any subset of that size has', async () => {
+  await fc.assert(
     fc.property(versions, fc.integer({ min: 0, max: 8 }), (matched, count) => {
       expect(quorumVersion(matched, count)).toBe(slowQuorumVersion(matched, count));
     }),
@@ -34,9 +34,9 @@ test('majorities of configs that differ by one voter overlap', () => {
   for (let n = 1; n <= 9; n++) expect(majority(n) + majority(n + 1)).toBeGreaterThan(n + 1);
 });
 
-test('a vote is won or lost only if all remaining outcomes agree', () => {
+test('a vote is won or lost only if all remaining outcomes agree', async () => {
   const vote = fc.constantFrom(true, false, undefined);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(vote, { minLength: 1, maxLength: 6 }), (cast) => {
       const ids = cast.map((_, i) => i);
       const votes = new Map<number, boolean>([[99, true]]);

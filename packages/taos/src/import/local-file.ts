@@ -43,7 +43,7 @@ async function readRange(path: string, from: number, to: number): Promise<ArrayB
   }
 }
 
-/** The DecompressionStream of Node.js 20 would take thousands of chunks in advance. */
+/** Reads only one chunk ahead of its consumer. */
 function gunzip(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   const output = createGunzip({ chunkSize: CHUNK_BYTES });
   const input = Readable.from(chunks, { highWaterMark: 1 });

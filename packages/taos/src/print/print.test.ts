@@ -1,7 +1,7 @@
 /** Widths, numbers, cells and layouts, against 2.1.2's recorded output and where it is wrong. */
 import { SqlType, f64Vector, timeZone, type Batch } from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/contracts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { strings } from '../testing/fakes.ts';
 import type { Style } from './cell.ts';
@@ -42,11 +42,11 @@ test.each([
   expect(fitToWidth(text, width)).toBe(expected);
 });
 
-test('any text fills its column exactly', () => {
+test('any text fills its column exactly', async () => {
   const anyText = fc.string({
     unit: fc.oneof(fc.constantFrom('a', '中', '👍', 'é', '\t'), fc.string({ unit: 'binary' })),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(anyText, fc.integer({ min: 1, max: 40 }), (text, width) => {
       expect(displayWidth(fitToWidth(text, width))).toBe(width);
     }),
@@ -67,12 +67,12 @@ test.each([
   expect(fixed(value, digits)).toBe(expected);
 });
 
-test('numbers that are too wide get an exponent, and exported ones get all the digits they need', () => {
+test('numbers that are too wide get an exponent, and exported ones get all the digits they need', async () => {
   expect(fixedWithin(1e308, 9, 25)).toBe('1.000000000e+308');
   expect(fixedWithin(12345678.5, 9, 25)).toBe('12345678.500000000');
   expect(exact(Math.fround(10.3), 5, true)).toBe('10.30000');
   expect(exact(2.718281928459045, 9, false)).toBe('2.718281928459045');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.float({ noNaN: true, noDefaultInfinity: true }), (value) => {
       expect(Math.fround(Number(exact(value, 5, true)))).toBe(value);
     }),

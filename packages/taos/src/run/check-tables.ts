@@ -57,6 +57,5 @@ async function tableNames(server: Server): Promise<string[]> {
 async function drain(server: Server, sql: string): Promise<void> {
   const result = await server.execute(sql, { dialect: 2 });
   if (result.kind === 'affected') return;
-  let rows = 0;
-  for await (const batch of result.batches) rows += batch.rows;
+  for await (const _ of result.batches) continue;
 }

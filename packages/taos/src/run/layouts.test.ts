@@ -1,6 +1,6 @@
 /** Which results are cut, and how they are laid out in a pipe and on a terminal. */
 import { SqlType, f64Vector, systemClock, timeZone } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { displayWidth } from '../print/display-width.ts';
 import { FakeScreen, FakeServer, oneColumn, rowsOf, strings } from '../testing/fakes.ts';
@@ -123,7 +123,7 @@ test('the lines of a table are equally wide, and within the terminal', async () 
     unit: fc.constantFrom('a', '中', '👍', 'e\u{301}', '\n'),
     size: 'medium',
   });
-  const cases = fc.asyncProperty(
+  const cases = fc.property(
     fc.array(text, { minLength: 1 }),
     fc.integer({ min: 40, max: 120 }),
     async (texts, width) => {

@@ -340,7 +340,9 @@ export class Session {
     try {
       const opened = await open(fullPath(file), 'w');
       handle = opened;
-      const write = async (text: string): Promise<void> => void (await opened.write(text));
+      const write = async (text: string): Promise<void> => {
+        await opened.write(text);
+      };
       const to = { printer, maxRows: Infinity, write, ...how };
       if (/\.(?:xlsx?|jsonl?|ndjson|gz|zip)$/i.test(file))
         this.#options.screen.warn(

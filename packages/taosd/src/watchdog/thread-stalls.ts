@@ -17,7 +17,8 @@ const BUSY_SHARE = TICK_MS / IDLE_TICK_MS;
 export function watchThreads(onStall: (piece: ThreadStall) => void): void {
   threadWatch.listen(onStall, offCpuTimer());
   let before = performance.eventLoopUtilization();
-  void new Ticker(systemClock, TICK_MS, () => {
+  // oxlint-disable-next-line no-new -- it starts itself, and is never stopped
+  new Ticker(systemClock, TICK_MS, () => {
     threadWatch.idle(systemClock.monotonic());
     const now = performance.eventLoopUtilization();
     const { utilization } = performance.eventLoopUtilization(now, before);

@@ -36,7 +36,7 @@ test.each(['cjs', 'esm'] as const)(
       stdin: { contents, resolveDir: root },
       bundle: true,
       platform: 'node',
-      target: 'node20',
+      target: 'node26',
       format,
       outfile,
       logLevel: 'error',

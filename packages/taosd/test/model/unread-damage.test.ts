@@ -167,7 +167,13 @@ const OPERATIONS: [string, number, (vgroup: Vgroup) => Promise<void>][] = [
     },
   ],
   ['moved', 2, async (vgroup) => untilFreed(await move(vgroup))],
-  ['divided', 3, async ({ vgId }) => void (await run(`split vgroup ${vgId}`))],
+  [
+    'divided',
+    3,
+    async ({ vgId }) => {
+      await run(`split vgroup ${vgId}`);
+    },
+  ],
   [
     'restored',
     2,

@@ -2,7 +2,7 @@
  * Generated statements against a naive reference: every row appears once, in order, within the size
  * limit.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DEFAULT_TABLES } from '../default-job.ts';
 import { CellPool } from './cell-pool.ts';
@@ -14,9 +14,9 @@ function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString();
 }
 
-test('numbers are formatted as String formats them', () => {
+test('numbers are formatted as String formats them', async () => {
   const into = new Uint8Array(20);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.maxSafeNat(), (value) => {
       expect(textOf(into.subarray(0, writeDecimal(into, 0, value)))).toBe(String(value));
     }),
@@ -35,7 +35,7 @@ test('a statement of meters', () => {
   );
 });
 
-test('the rows do not depend on how they are split into statements', () => {
+test('the rows do not depend on how they are split into statements', async () => {
   const source = rowSource(
     { ...DEFAULT_TABLES, disorderRatio: 20, disorderRange: 7, timestampStep: 10 },
     'us',
@@ -44,7 +44,7 @@ test('the rows do not depend on how they are split into statements', () => {
   const head = Buffer.from('test.d7 values ');
   const whole = rowsOf(4000);
   expect(whole).toHaveLength(100);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 120, max: 4000 }), (limit) => {
       expect(rowsOf(limit)).toEqual(whole);
     }),

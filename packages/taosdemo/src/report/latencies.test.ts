@@ -1,11 +1,11 @@
 /** Percentiles are compared with sorted lists, within the 2 % width of a bucket. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Latencies } from './latencies.ts';
 
-test('percentiles are within two percent', () => {
+test('percentiles are within two percent', async () => {
   const many = fc.array(fc.double({ min: 0.01, max: 100_000, noNaN: true }), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(many, fc.double({ min: 0.01, max: 1, noNaN: true }), (values, share) => {
       const latencies = new Latencies();
       for (const value of values) latencies.add(value);

@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ROWS_PER_GROUP, type Cell, type ColumnDef } from '@tdnode/parquet';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { SqlType } from '@tdnode/common';
 import { CsvFile } from './csv-file.ts';
@@ -103,7 +103,7 @@ test('an all-NULL column, and an empty file', async () => {
 test('doubles keep their bits, including negative zero', async () => {
   const defs = [column('ts', SqlType.TIMESTAMP), column('v', SqlType.DOUBLE)];
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.double({ noNaN: true }), { maxLength: 200 }), async (values) => {
+    fc.property(fc.array(fc.double({ noNaN: true }), { maxLength: 200 }), async (values) => {
       const rows = values.map((value, i) => ({ table: 't', cells: [BigInt(i), value] }));
       expect(await roundTrip(defs, rows)).toEqual(rows);
     }),

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import type { Cell } from '@tdnode/parquet';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { TableDigest } from './table-digest.ts';
 
@@ -23,8 +23,8 @@ function digestOf(cells: readonly Cell[], cuts: readonly number[]): string {
   return digest.hex();
 }
 
-test('the checksum does not depend on batch boundaries', () => {
-  fc.assert(
+test('the checksum does not depend on batch boundaries', async () => {
+  await fc.assert(
     fc.property(fc.array(cell, { maxLength: 300 }), fc.array(fc.nat(300)), (cells, cuts) => {
       expect(digestOf(cells, cuts)).toBe(digestOf(cells, []));
     }),

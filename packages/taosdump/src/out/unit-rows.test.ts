@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { bySize } from './unit-rows.ts';
 
-test('every table is read once, and only small ones are grouped', () => {
+test('every table is read once, and only small ones are grouped', async () => {
   const count = fc.oneof(fc.nat(100), fc.nat(3000));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(count, { maxLength: 500 }), (counts) => {
       const tables = counts.map((_, i) => `t${i}`);
       const sizes = new Map(counts.map((rows, i) => [`t${i}`, rows]));

@@ -1,4 +1,5 @@
 /** A module hook. Loading a module takes real time, so each `import()` in a package's source runs alone. */
+import type { LoadHookSync } from 'node:module';
 
 /** The name of the global function that does so. */
 export const IMPORT_ALONE = 'tdnodeImportAlone';
@@ -6,22 +7,11 @@ export const IMPORT_ALONE = 'tdnodeImportAlone';
 const SOURCE = /\/packages\/[^/]+\/src\/.*\.ts$/u;
 const DYNAMIC_IMPORT = /\bimport\('[^']+'\)/gu;
 
-interface Loaded {
-  readonly source?: unknown;
-}
-
-/** It serves as a synchronous hook, and as an asynchronous one for Node.js 20. */
-export function load<Result extends Loaded | Promise<Loaded>>(
-  url: string,
-  context: object,
-  nextLoad: (url: string, context: object) => Result,
-): Result {
+/** Wraps the dynamic imports of a source file in calls of that function. */
+export const load: LoadHookSync = (url, context, nextLoad) => {
   const loaded = nextLoad(url, context);
   if (!SOURCE.test(url)) return loaded;
-  return (loaded instanceof Promise ? loaded.then(rewritten) : rewritten(loaded)) as Result;
-}
-
-function rewritten(loaded: Loaded): Loaded {
-  const source = String(loaded.source).replaceAll(DYNAMIC_IMPORT, `${IMPORT_ALONE}(() => $&)`);
-  return { ...loaded, source };
-}
+  // `scripts/typescript/hooks.mjs` has loaded the file, and returns it as a string.
+  const source = loaded.source as string;
+  return { ...loaded, source: source.replaceAll(DYNAMIC_IMPORT, `${IMPORT_ALONE}(() => $&)`) };
+};

@@ -82,8 +82,6 @@ export function simulateNetwork(wire: Wire): void {
 
   replaceSocketClass(newClientSocket);
   Object.assign(net, { connect, createConnection: connect });
-  // In Node.js 20, agents keep the function that `net` had at first.
-  Object.assign(http.Agent.prototype, { createConnection: connect });
   Object.assign(net.Server.prototype, { listen, close, address: addressOf });
   Object.defineProperty(net.Server.prototype, 'listening', { get: isListening });
   closeInOrder('closeIdleConnections');

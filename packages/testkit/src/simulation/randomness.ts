@@ -24,7 +24,9 @@ export function simulateRandomness(next: () => number): void {
     return view;
   };
   const between = (from: number, to: number): number => from + Math.floor(next() * (to - from));
-  const generateKeyPairSync = (type: string): crypto.KeyPairKeyObjectResult => {
+  const generateKeyPairSync = (
+    type: string,
+  ): Record<'privateKey' | 'publicKey', crypto.KeyObject> => {
     if (type !== 'x25519') throw new Error(`the simulation cannot generate ${type} keys`);
     const key = Buffer.concat([X25519_PREFIX, fill(Buffer.alloc(X25519_BYTES))]);
     const privateKey = crypto.createPrivateKey({ key, format: 'der', type: 'pkcs8' });

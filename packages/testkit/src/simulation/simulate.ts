@@ -77,10 +77,5 @@ export function simulate(seed: number): Simulation {
 
 function simulateImports(queue: TaskQueue): void {
   Reflect.set(globalThis, IMPORT_ALONE, (work: () => Promise<unknown>) => queue.alone(work));
-  const registerHooks = Reflect.get(module, 'registerHooks') as
-    | ((hooks: object) => void)
-    | undefined;
-  // Before Node.js 22.15, hooks can only run on a thread of their own.
-  if (registerHooks === undefined) module.register('./import-hook.ts', import.meta.url);
-  else registerHooks({ load });
+  module.registerHooks({ load });
 }

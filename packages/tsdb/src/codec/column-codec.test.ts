@@ -2,7 +2,7 @@
  * Every type round-trips bit for bit, NULLs included, at every compression level. fast-check
  * generates columns that trigger each encoding, with extreme values mixed in.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { NULL_BIGINT, SqlType, storedSecond, vectorValue } from '@tdnode/common';
 import type { StrVector, Vector } from '@tdnode/common';
 import { expect, test } from 'vitest';
@@ -88,13 +88,13 @@ function integerIn(low: number, high: number): fc.Arbitrary<number> {
   );
 }
 
-test.each(integers)('%s round-trips', (_, type, low, high) => {
+test.each(integers)('%s round-trips', async (_, type, low, high) => {
   const noMinusZero = (values: number[]) => values.map((value) => value + 0);
-  fc.assert(
+  await fc.assert(
     fc.property(column(integerIn(low, high)), (values) => expectDoubles(noMinusZero(values), type)),
     runs,
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       column(orNull(fc.integer({ min: Math.max(0, low), max: 100 > high ? high : 100 }))),
       (values) => expectDoubles(values, type),
@@ -154,7 +154,7 @@ const extremes = [
 test.each([
   ['DOUBLE', SqlType.DOUBLE, (value: number) => value],
   ['FLOAT', SqlType.FLOAT, Math.fround],
-] as const)('%s round-trips', (_, type, round) => {
+] as const)('%s round-trips', async (_, type, round) => {
   const decimal = (places: number) =>
     fc.integer({ min: -99999, max: 99999 }).map((i) => round((i + 0) / 10 ** places));
   const shapes = [
@@ -170,7 +170,7 @@ test.each([
     column(fc.integer({ min: -(2 ** 50), max: 2 ** 50 }).map((i) => round(i / 100))),
   ];
   for (const shape of shapes) {
-    fc.assert(
+    await fc.assert(
       fc.property(shape, (values) => expectDoubles(values, type)),
       runs,
     );
@@ -233,14 +233,14 @@ test.each(integers)('%s round-trips with one row and with only NULLs', (_, type,
 test.each([
   ['BIGINT', SqlType.BIGINT],
   ['UBIGINT', SqlType.UBIGINT],
-] as const)('%s beyond ±2^53 round-trips with its NULLs', (_, type) => {
+] as const)('%s beyond ±2^53 round-trips with its NULLs', async (_, type) => {
   const value = fc.oneof(
     fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
     fc.constantFrom(NULL_BIGINT, -1n, 2n ** 63n - 1n, 0n, 1n - 2n ** 63n),
     fc.bigInt({ min: 2n ** 60n, max: 2n ** 60n + 5000n }),
   );
   const reserved = type === SqlType.UBIGINT ? -1n : NULL_BIGINT;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(value, { minLength: 1, maxLength: 400, size: 'max' }), (values) => {
       const data = BigInt64Array.from(values);
       const unsigned = type === SqlType.UBIGINT;
@@ -295,14 +295,14 @@ function expectStrings(values: readonly (string | null)[]): number {
   return encoding;
 }
 
-test('strings round-trip: empty strings, NULLs, 4-byte characters and repeated values', () => {
+test('strings round-trip: empty strings, NULLs, 4-byte characters and repeated values', async () => {
   const text = fc.oneof(
     fc.string({ unit: 'grapheme', maxLength: 20 }),
     fc.constantFrom('', null, '𝄞🎼', '北京', 'a'.repeat(300)),
   );
   const repeated = fc.constantFrom('', null, 'San Francisco', 'Los Angeles', '𝄞');
   for (const value of [text, repeated]) {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(value, { minLength: 1, maxLength: 700, size: 'max' }), (values) => {
         expectStrings(values);
       }),

@@ -3,7 +3,7 @@
  * generates random walks and scattered values in the supported encodings, with bounds on, next to
  * and beyond the values.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SqlType } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { AlignedBytes } from './aligned-bytes.ts';
@@ -86,9 +86,9 @@ const samples: fc.Arbitrary<Sample> = fc
     return { type, values: type === SqlType.FLOAT ? decimals.map(Math.fround) : decimals };
   });
 
-test('a range filter selects the same rows as decoding', () => {
+test('a range filter selects the same rows as decoding', async () => {
   let tested = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(
       samples,
       fc.tuple(fc.nat(), fc.nat(), fc.constantFrom(0, 0, 1e-9, -1e-9, 0.4, -0.4)),

@@ -2,7 +2,7 @@
  * Sums over row ranges of an encoded column equal those of its decoded values. fast-check generates
  * random walks and scattered integers of all widths, split at arbitrary rows.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SqlType } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { AlignedBytes } from './aligned-bytes.ts';
@@ -60,9 +60,9 @@ const samples = fc
     });
   });
 
-test('sums of row ranges equal those of the decoded values', () => {
+test('sums of row ranges equal those of the decoded values', async () => {
   let known = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(samples, fc.array(fc.nat(), { minLength: 2, maxLength: 12 }), (values, cuts) => {
       const bounds = cuts.map((cut) => cut % (values.length + 1)).toSorted((a, b) => a - b);
       const { found, expected } = sumsOf(values, bounds, SqlType.BIGINT);

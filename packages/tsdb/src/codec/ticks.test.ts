@@ -1,6 +1,6 @@
 /** Nanosecond times come back exactly, and uneven ones take little space. */
 import { SqlType, f64Vector, storedNanoseconds } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { AlignedBytes } from './aligned-bytes.ts';
 import { decodeColumn } from './column-decoder.ts';
@@ -41,7 +41,7 @@ function jittered(rows: number, start: bigint, step: bigint, unit: bigint): bigi
   );
 }
 
-test('any part of any times is read back exactly', () => {
+test('any part of any times is read back exactly', async () => {
   const starts = fc.constantFrom(
     START,
     0n,
@@ -52,7 +52,7 @@ test('any part of any times is read back exactly', () => {
     2n ** 61n - 10n ** 9n,
   );
   const units = fc.constantFrom(1n, 7n, 10n, 1000n, 10n ** 6n, 10n ** 9n);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 600 }),
       starts,

@@ -24,8 +24,9 @@ export class FlushedTombstones {
 
   constructor(tombstones: readonly Tombstone[]) {
     this.count = tombstones.length;
-    for (const [tid, own] of groupedBy(tombstones, 'tid')) {
-      const layers = Array.from(groupedBy(own, 'beforeSeq'), ([beforeSeq, ranges]) => ({
+    for (const [tid, own] of Map.groupBy(tombstones, (one) => one.tid)) {
+      const bySeq = Map.groupBy(own, (one) => one.beforeSeq);
+      const layers = Array.from(bySeq, ([beforeSeq, ranges]) => ({
         beforeSeq,
         ranges: unite(ranges),
       }));
@@ -134,17 +135,4 @@ export function overlapsFile({ tid, from, to }: Tombstone, { info }: SegmentEntr
 
 function reaches({ beforeSeq, ranges }: Layer, { seq, info }: SegmentEntry): boolean {
   return seq < beforeSeq && intersects(ranges, info.tsFirst, info.tsLast);
-}
-
-function groupedBy(
-  tombstones: readonly Tombstone[],
-  key: 'tid' | 'beforeSeq',
-): Map<number, Tombstone[]> {
-  const groups = new Map<number, Tombstone[]>();
-  for (const tombstone of tombstones) {
-    const group = groups.get(tombstone[key]);
-    if (group === undefined) groups.set(tombstone[key], [tombstone]);
-    else group.push(tombstone);
-  }
-  return groups;
 }

@@ -4,7 +4,7 @@
  */
 import { SqlType } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DAY, StoreModel, column, testOptions } from '../../test/store-model.ts';
 
@@ -31,8 +31,8 @@ const writes = fc.array(fc.array(value, { minLength: 1, maxLength: 90 }), {
 });
 const end = fc.constantFrom(-Infinity, -1, 0, 0.5, 1, 2, 255, Infinity);
 
-test('sets the bits of exactly the rows in the range', () => {
-  fc.assert(
+test('sets the bits of exactly the rows in the range', async () => {
+  await fc.assert(
     fc.property(writes, end, end, fc.nat(40), (many, low, high, skipped) => {
       const disk = new MemoryFileSystem();
       disk.makeFolder('/v');

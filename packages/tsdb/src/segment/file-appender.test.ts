@@ -13,7 +13,9 @@ function writeLongFile(prepare?: (fs: FaultyFileSystem) => void): string[] {
   memory.later = (sync) => void syncs.push(sync);
   const faulty = new FaultyFileSystem(memory);
   const events: string[] = [];
-  faulty.onOperation = (operation) => void (operation.startsWith('sync') && events.push(operation));
+  faulty.onOperation = (operation) => {
+    if (operation.startsWith('sync')) events.push(operation);
+  };
   prepare?.(faulty);
   const { fs } = new SlowDisk(faulty);
 

@@ -328,7 +328,9 @@ describe('a flush that waits for its syncs', () => {
   test('can be finished synchronously', () => {
     const rig = parkedRig(6);
     const synced: string[] = [];
-    rig.faulty.onOperation = (operation, path) => void (operation === 'sync' && synced.push(path));
+    rig.faulty.onOperation = (operation, path) => {
+      if (operation === 'sync') synced.push(path);
+    };
     rig.store.finishFlush();
     expect(rig.store.segments).toHaveLength(6);
     expect(synced).toEqual(expect.arrayContaining(rig.paths));

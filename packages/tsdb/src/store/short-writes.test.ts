@@ -1,7 +1,7 @@
 /** Writes of a row per table fill chunks, which must not change what a reader has already taken. */
 import { SqlType, readSubmit } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   DAY,
@@ -92,9 +92,9 @@ test.each([
 
 test.each([0, 1, 2])(
   'neighbours in a chunk may repeat or swap their times, with update %i',
-  (update) => {
+  async (update) => {
     const ticks = fc.array(fc.nat(5), { minLength: 1, maxLength: 14 });
-    fc.assert(
+    await fc.assert(
       fc.property(ticks, fc.integer({ min: 1, max: 2 }), (sent, tables) => {
         const model = newModel({ update });
         const expected = new Map<number, number>();

@@ -18,7 +18,7 @@ import {
   isStringType,
 } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem, assertNothingOpen } from '@tdnode/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { BlockCursor } from '../cursor/scan.ts';
 import {
@@ -485,9 +485,9 @@ test.each([
   [2, 'undone', 0],
 ])(
   'update %i, writes are %s: reads like a plain map of rows',
-  (update, _, flushPermittedVersion) => {
+  async (update, _, flushPermittedVersion) => {
     let compactions = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(operation, { minLength: 1, maxLength: 80, size: 'max' }),
         (operations) => {

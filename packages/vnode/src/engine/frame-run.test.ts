@@ -1,6 +1,6 @@
 /** Frames are read from a run in order and 8-byte aligned, and returned buffers are reused. */
 import type { VgId } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { FrameRun, singleRun, visitFrames } from './frame-run.ts';
 import { OutgoingFrames } from './outgoing-frames.ts';
@@ -20,8 +20,8 @@ const frames = fc.array(fc.tuple(fc.integer({ min: 2, max: 9 }), fc.uint8Array()
   maxLength: 40,
 });
 
-test("a run returns the frames that were added, regardless of its buffer's earlier content", () => {
-  fc.assert(
+test("a run returns the frames that were added, regardless of its buffer's earlier content", async () => {
+  await fc.assert(
     fc.property(frames, fc.nat(64), (all, size) => {
       const run = new FrameRun(new Uint8Array(size * 8).fill(255).buffer);
       const half = (bytes: Uint8Array): number => bytes.length >> 1;

@@ -17,7 +17,7 @@ export function messagesOver(port: MessagePort | Worker): Pick<EnginePort, 'post
   let listener: ((message: FromEngine) => void) | undefined;
   const postReads = (some: readonly ReadMessage[]): void => {
     try {
-      port.postMessage(flattenRequests(some));
+      port.postMessage(flattenRequests(some), []);
     } catch (cause) {
       // A read that cannot be cloned must not fail the reads of other statements, so post each
       // alone.

@@ -14,7 +14,9 @@ const payload = Uint8Array.of(1, 2, 3);
 function newOutbox(): { readonly outbox: Outbox; readonly sent: Work[] } {
   const sent: Work[] = [];
   const port: EnginePort = {
-    post: (message) => void (message.kind === 'work' && sent.push(message)),
+    post: (message) => {
+      if (message.kind === 'work') sent.push(message);
+    },
     listen: () => {},
     onExit: () => {},
     terminate: async () => {},

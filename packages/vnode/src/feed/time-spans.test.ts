@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { joinSpans, spansOf } from './time-spans.ts';
 
@@ -13,13 +13,13 @@ test('a late row does not cover the times between it and the others', () => {
   ]);
 });
 
-test('the spans are few, ascend, and cover every row', () => {
+test('the spans are few, ascend, and cover every row', async () => {
   const times = fc.array(fc.integer({ min: -1e9, max: 1e9 }), {
     minLength: 1,
     maxLength: 400,
     size: 'max',
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(times, { maxLength: 5 }), (groups) => {
       const spans = joinSpans(
         groups.flatMap((group) => spansOf(groupOf(group), 'ms')),

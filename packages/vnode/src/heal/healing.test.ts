@@ -106,7 +106,9 @@ class Group {
 
   flip(id: number, share: number, path = this.path(id, 'tsdb', '.seg')): void {
     const { fs } = this.cluster.node(id);
-    fs.damage(path, (bytes) => void (bytes[Math.floor(bytes.length * share)]! ^= 1));
+    fs.damage(path, (bytes) => {
+      bytes[Math.floor(bytes.length * share)]! ^= 1;
+    });
   }
 
   /** Stops the dnodes, calls `work` to modify the files of each, and restarts them. */
@@ -385,7 +387,9 @@ test("a follower's rows within a hole survive the snapshot that replaces its fil
     ...segments,
     'manifest',
   ]);
-  await group.offline([1, 2], (id) => void (id === 1 && group.repair(id)));
+  await group.offline([1, 2], (id) => {
+    if (id === 1) group.repair(id);
+  });
   await group.cluster.advance(40_000);
   const { values } = group;
   const left = [...values.slice(0, ROWS), ...values.slice(values.length / 2)];
@@ -399,7 +403,9 @@ test('deleted rows are not restored from a follower that missed the delete', asy
   await group.cluster.start(2);
   await group.cluster.advance(10_000);
   expect(group.replaced(2)).toHaveLength(1);
-  await group.offline([1, 2], (id) => void (id === 1 && group.repair(id)));
+  await group.offline([1, 2], (id) => {
+    if (id === 1) group.repair(id);
+  });
   await group.cluster.advance(40_000);
   const { values } = group;
   for (const id of [1, 2]) expect(await group.read(id)).toEqual(values.slice(values.length / 2));

@@ -1,6 +1,6 @@
 import { SqlType } from '@tdnode/common';
 import type { TagTest } from '@tdnode/query';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { childTids } from './child-tids.ts';
 import { Meta } from './meta.ts';
@@ -25,8 +25,8 @@ function tidsOf(meta: Meta, tests: readonly TagTest[]): number[] {
   );
 }
 
-test('lookups stay correct under random creates, drops and tag changes', () => {
-  fc.assert(
+test('lookups stay correct under random creates, drops and tag changes', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 10, maxLength: 60 }), (steps) => {
       const meta = new Meta();
       const schema = { version: 1, columns, tags };

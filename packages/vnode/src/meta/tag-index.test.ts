@@ -1,6 +1,6 @@
 import type { TagValue } from '@tdnode/common';
 import type { TagTest } from '@tdnode/query';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { bytesOfTagValue } from './tag-codec.ts';
 import { TagIndex } from './tag-index.ts';
@@ -19,8 +19,8 @@ function same(a: TagValue, b: TagValue): boolean {
   return a instanceof Uint8Array && b instanceof Uint8Array ? Buffer.compare(a, b) === 0 : a === b;
 }
 
-test('equality lookups and predicates find exactly the tables with a value', () => {
-  fc.assert(
+test('equality lookups and predicates find exactly the tables with a value', async () => {
+  await fc.assert(
     fc.property(fc.array(values, { maxLength: 200 }), values, (tags, wanted) => {
       const index = new TagIndex();
       for (const value of tags) index.add(bytesOfTagValue(value));

@@ -1,6 +1,6 @@
 /** The payloads contain every row once, in the right vgroup and table, in time order. */
 import { SqlType, isStringType, readSubmit, typeWidth, type SubmitGroup } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MeasurementRows } from './measurement-rows.ts';
 import { Payloads } from './payloads.ts';
@@ -122,10 +122,10 @@ function rowsOf(vgId: number, payload: Uint8Array): string[] {
   });
 }
 
-test('encodes arbitrary rows in any order, reusing memory across requests', () => {
+test('encodes arbitrary rows in any order, reusing memory across requests', async () => {
   const rows = new MeasurementRows('m', new WriteMemory());
   const payloads = new Payloads();
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(row, { maxLength: 90 }),
       fc.boolean(),

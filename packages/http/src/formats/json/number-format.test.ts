@@ -57,12 +57,12 @@ test.each([
   expect(text(putComputed, value)).toBe(expected),
 );
 
-test('a FLOAT round-trips', () => {
+test('a FLOAT round-trips', async () => {
   const value = fc.oneof(
     fc.float({ noNaN: true, noDefaultInfinity: true }),
     fc.integer({ min: -99_999_999, max: 99_999_999 }).map((n) => Math.fround(n / 1000)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(value, (x) => {
       expect(Math.fround(Number(text(putFloat, x)))).toBe(x);
     }),
@@ -70,14 +70,14 @@ test('a FLOAT round-trips', () => {
   );
 });
 
-test('a DOUBLE round-trips', () => {
+test('a DOUBLE round-trips', async () => {
   const value = fc.oneof(
     fc.double({ noNaN: true, noDefaultInfinity: true }),
     fc.double({ noNaN: true, min: -1e10, max: 1e10 }),
     fc.integer({ min: 0, max: 2 ** 31 }).map((n) => (n + 0.5) / 1e9),
     fc.integer({ min: -(2 ** 31), max: 2 ** 31 }).map((n) => n / 1000),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(value, (x) => {
       expect(Number(text(putDouble, x))).toBe(x);
     }),
@@ -85,8 +85,8 @@ test('a DOUBLE round-trips', () => {
   );
 });
 
-test('integers are exact', () => {
-  fc.assert(
+test('integers are exact', async () => {
+  await fc.assert(
     fc.property(fc.maxSafeInteger(), (n) => {
       expect(text(putInteger, n)).toBe(String(n));
     }),

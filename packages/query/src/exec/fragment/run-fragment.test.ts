@@ -47,10 +47,9 @@ test.each([
 ])('%s yields within about 300,000 rows', (sql) => {
   const { work, scan } = start(sql);
   let blocks = 0;
-  for (const step of work) {
+  for (const _ of work) {
     expect(scan.blocksRead - blocks).toBeLessThanOrEqual(300);
     blocks = scan.blocksRead;
-    void step;
   }
   expect(scan.openCursors).toBe(0);
 });
@@ -69,10 +68,9 @@ test.each([
   const { work, scan } = start(sql.replace('$', wide));
   let blocks = 0;
   let most = 0;
-  for (const step of work) {
+  for (const _ of work) {
     most = Math.max(most, scan.blocksRead - blocks);
     blocks = scan.blocksRead;
-    void step;
   }
   expect(blocks).toBeGreaterThan(20);
   expect(most).toBeLessThanOrEqual(2);

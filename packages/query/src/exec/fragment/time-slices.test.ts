@@ -47,7 +47,9 @@ async function maxBatchesBetweenPauses(sql: string): Promise<number> {
   const answer = runPlan(plan, {
     open: ({ fragment, vgId }) => counted(runFragment(fragment, scanOf(world, vgId))),
     isDue: () => drawn >= 2,
-    pause: async () => void (drawn = 0),
+    pause: async () => {
+      drawn = 0;
+    },
   });
   // The consumer of the result pauses after each batch by itself.
   for await (const _ of answer) drawn = 0;
@@ -101,7 +103,9 @@ test('a merge pauses within a batch when isDue returns true', async () => {
         if (batch !== undefined) yield batch;
     },
     isDue: () => true,
-    pause: async () => void pauses++,
+    pause: async () => {
+      pauses++;
+    },
   });
   const { value } = await answer.next();
   expect(value?.rows).toBeGreaterThan(0);

@@ -45,5 +45,6 @@ function copied(value: Value): Value {
 }
 
 function isLess(a: Value, b: Value): boolean {
-  return a instanceof Uint8Array && b instanceof Uint8Array ? Buffer.compare(a, b) < 0 : a < b;
+  if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b) < 0;
+  return (a as number | bigint) < (b as number | bigint);
 }

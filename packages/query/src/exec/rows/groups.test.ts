@@ -1,5 +1,5 @@
 /** Slots are numbered in the order in which pairs of group and window appear, whatever that order is. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Groups } from './groups.ts';
 
@@ -14,8 +14,8 @@ const pairs = fc
     ),
   );
 
-test('each pair of group and window has exactly one slot', () => {
-  fc.assert(
+test('each pair of group and window has exactly one slot', async () => {
+  await fc.assert(
     fc.property(pairs, (asked) => {
       const groups = new Groups(1);
       for (let group = 0; group < 4; group++) groups.group([group]);

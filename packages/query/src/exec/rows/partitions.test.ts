@@ -1,6 +1,6 @@
 /** `arrange` gives the same partitions whether or not its input is already in place. */
 import { f64Vector, SqlType } from '@tdnode/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { arrange } from './partitions.ts';
 import { PIECE_ROWS } from '../../tuning/thresholds.ts';
@@ -41,7 +41,7 @@ test('rows in any order, and the same rows once they are arranged', async () => 
   const value = fc.constantFrom(NaN, 0, 1, 2);
   const row = fc.tuple(value, fc.constantFrom(NaN, 0), value);
   await fc.assert(
-    fc.asyncProperty(fc.array(row, { maxLength: 60 }), fc.boolean(), async (rows, descending) => {
+    fc.property(fc.array(row, { maxLength: 60 }), fc.boolean(), async (rows, descending) => {
       const wanted = expected(rows, descending);
       expect(await arranged(rows, descending)).toEqual(wanted);
       const inPlace = wanted.flat().map((position) => rows[position]!);

@@ -11,7 +11,7 @@ import {
   type Batch,
 } from '@tdnode/common';
 import { MemoryFileSystem, assertNothingOpen } from '@tdnode/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { QueryMemory } from '../host/query-memory.ts';
 import { stringVector } from '../../functions/cells.ts';
@@ -96,7 +96,7 @@ const cells = fc.tuple(
 test('sorts by any keys under any memory budget', async () => {
   const key = fc.record({ column: fc.nat(2), descending: fc.boolean(), nullsHigh: fc.boolean() });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.array(cells, { maxLength: 60, size: 'max' }), { maxLength: 12 }),
       fc.uniqueArray(key, { minLength: 1, maxLength: 3, selector: ({ column }) => column }),
       fc.record({ limit: fc.option(fc.nat(50), { nil: undefined }) }),
