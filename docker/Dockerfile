@@ -3,14 +3,14 @@
 # The first stage builds the package and installs it into a folder with scripts/install.sh. The second stage is that folder on a
 # slim Node.js base, without sources or build tools. It runs as user taos (999).
 
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /src
 COPY . .
 # Not `npm ci`: it refuses a lockfile that lacks the development tools' binaries for other platforms.
 RUN npm install --no-audit --no-fund \
  && scripts/install.sh -y --destdir /image
 
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 RUN groupadd --system --gid 999 taos \
  && useradd --system --uid 999 --gid taos --home-dir /var/lib/taos --shell /usr/sbin/nologin taos \
  && install -d -o taos -g taos /var/lib/taos /var/log/taos /etc/taos

@@ -40,10 +40,10 @@ upgrade=no with_systemd=no
 units=/usr/local/lib/systemd/system
 
 # --- the runtime ----------------------------------------------------------------------------------------------------
-node=$(command -v node) || die 'needs Node.js 20.19 or later: node is not on the PATH'
+node=$(command -v node) || die 'needs Node.js 26 or later: node is not on the PATH'
 node=$(readlink -f "$node")
-"$node" -e 'const [a, b] = process.versions.node.split("."); process.exit(a > 20 || (a == 20 && b >= 19) ? 0 : 1)' ||
-  die "needs Node.js 20.19 or later, $node is $("$node" --version)"
+"$node" -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' ||
+  die "needs Node.js 26 or later, $node is $("$node" --version)"
 
 # The unit hides home folders, unless an override says otherwise.
 service_reaches_home() {

@@ -17,27 +17,21 @@ concurrency:
 
 jobs:
   test:
-    name: Node.js ${{ matrix.node }} ${{ matrix.part }}
+    name: httpWorkers ${{ matrix.workers }} ${{ matrix.part }}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 22, 24, 26]
+        workers: [1, 2]
         # Scheduled and manual runs are full ones, with a job for each part. Only they test the package, the service and the downloaded clients.
         part: ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '["features","searches","duckdb-1","duckdb-2","processes","releases","slow","packaging","clients","timed"]' || '[""]') }}
-        include:
-          - { node: 20, workers: 1 }
-          - { node: 22, workers: 1 }
-          - { node: 24, workers: 2 }
-          - { node: 26, workers: 2 }
     container:
       # The client tests use the packages of Debian 12.
-      image: node:${{ matrix.node }}-bookworm
+      image: node:26-bookworm
       # Tests create namespaces, and overlays whose upper folders, in /tmp and Podman's store, cannot be on an overlay.
       options: --privileged --init --volume /tmp --volume /var/lib/containers
     env:
-      TDNODE_NODE: ${{ matrix.node }}
       TDNODE_HTTP_WORKERS: ${{ matrix.workers }}
     steps:
       - uses: actions/checkout@v6
@@ -54,7 +48,7 @@ jobs:
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v6
         with:
-          name: logs-node-${{ matrix.node }}-${{ matrix.part || 'change' }}
+          name: logs-workers-${{ matrix.workers }}-${{ matrix.part || 'change' }}
           path: var/test-logs
 
   image:

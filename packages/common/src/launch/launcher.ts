@@ -8,6 +8,9 @@ import { Bundles, pinSources } from './bundles.ts';
 import { openManual } from './manual-file.ts';
 import { shareLaunch, sharedLaunch } from './thread-entry.ts';
 
+/** The major version in `engines` of package.json. */
+const MIN_NODE_VERSION = 26;
+
 interface Program {
   main(words: readonly string[]): Promise<number>;
 }
@@ -43,8 +46,19 @@ function detachFirstBuffer(): void {
   structuredClone(buffer, { transfer: [buffer] });
 }
 
+/** An older Node.js would start, and then fail at the first use of a feature that it lacks. */
+function exitIfNodeIsTooOld(name: string): void {
+  const version = process.versions.node;
+  if (Number.parseInt(version, 10) >= MIN_NODE_VERSION) return;
+  process.stderr.write(
+    `${name} needs Node.js ${MIN_NODE_VERSION} or later, but ${process.execPath} is ${version}\n`,
+  );
+  process.exit(1);
+}
+
 /** Runs the program `name` with this process's arguments, and exits with its status. */
 export async function runProgram(name: string): Promise<never> {
+  exitIfNodeIsTooOld(name);
   confineYoungGenerationFlag();
   const file = fileURLToPath(import.meta.url);
   const folder = path.dirname(file);

@@ -1,5 +1,5 @@
 /** How programs start and exit: damaged or replaced files, a slow reader of the output, and no taos.cfg. */
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
   chmodSync,
@@ -28,6 +28,20 @@ function copyOfPackage() {
   execFileSync(process.execPath, [path.join(root, 'scripts/copy-package.mjs'), folder]);
   return { folder, program: path.join(folder, 'packages/taosd/bin/taosd') };
 }
+
+test.each(['taosd', 'taos'])('%s refuses a Node.js below the one in package.json', (name) => {
+  const { engines } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
+  const needed = Number(engines.node.replace('>=', ''));
+  const older = `${needed - 1}.9.0`;
+  const pretend = `data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${older}'})`;
+  const program = path.join(root, `packages/${name}/bin/${name}.mjs`);
+
+  const { status, stderr } = spawnSync(process.execPath, ['--import', pretend, program, '-V']);
+  expect(status).toBe(1);
+  expect(String(stderr)).toBe(
+    `${name} needs Node.js ${needed} or later, but ${process.execPath} is ${older}\n`,
+  );
+});
 
 test.each([
   ['taosd/bin/taosd', ['taosd', 'taosd-offline', 'threads/engine-thread', 'threads/merge-thread']],
