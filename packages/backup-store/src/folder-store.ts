@@ -1,6 +1,6 @@
 /** A backup target in a folder. An object is written to a temporary name, synced and renamed. */
 import { randomUUID } from 'node:crypto';
-import fs from 'node:fs/promises';
+import fs, { type FileHandle } from 'node:fs/promises';
 import path from 'node:path';
 import { isMissingFile, isSystemError, withErrorName } from '@tdnode/common';
 import {
@@ -15,6 +15,12 @@ import {
 const UNFINISHED = '.unfinished';
 /** An unfinished object that has not changed for this long was left by a crash, ms. */
 const ABANDONED_MS = 3_600_000;
+
+/**
+ * Keeps the open files reachable. Node.js ends the process if it collects an open `FileHandle`, as
+ * it would when a write waits for bytes that never arrive.
+ */
+const openFiles = new Set<FileHandle>();
 
 /**
  * An `ObjectStore` in a folder. The folder must exist: if its file system is not mounted, backups
@@ -32,13 +38,13 @@ export class FolderStore implements ObjectStore {
       const file = path.join(this.#root, key);
       await this.#makeFolder(path.dirname(file));
       const unfinished = `${file}.${randomUUID().slice(0, 8)}${UNFINISHED}`;
-      const handle = await fs.open(unfinished, 'wx', 0o600);
+      const handle = await openFile(unfinished, 'wx', 0o600);
       try {
         for await (const chunk of chunks) await handle.writeFile(chunk);
         await handle.datasync();
         await fs.rename(unfinished, file);
       } finally {
-        await handle.close();
+        await closeFile(handle);
         await fs.rm(unfinished, { force: true });
       }
       await syncFolder(path.dirname(file));
@@ -51,7 +57,7 @@ export class FolderStore implements ObjectStore {
     range?: ByteRange,
   ): Promise<Uint8Array<ArrayBuffer> | undefined> {
     return attempt('read', key, async () => {
-      const handle = await fs.open(path.join(this.#root, key)).catch(undefinedIfAbsent);
+      const handle = await openFile(path.join(this.#root, key)).catch(undefinedIfAbsent);
       if (handle === undefined) return undefined;
       try {
         const { offset, length } = range ?? { offset: 0, length: (await handle.stat()).size };
@@ -64,7 +70,7 @@ export class FolderStore implements ObjectStore {
         }
         return bytes.subarray(0, filled);
       } finally {
-        await handle.close();
+        await closeFile(handle);
       }
     });
   }
@@ -101,12 +107,26 @@ export class FolderStore implements ObjectStore {
   }
 }
 
+async function openFile(file: string, flags = 'r', mode?: number): Promise<FileHandle> {
+  const handle = await fs.open(file, flags, mode);
+  openFiles.add(handle);
+  return handle;
+}
+
+async function closeFile(handle: FileHandle): Promise<void> {
+  try {
+    await handle.close();
+  } finally {
+    openFiles.delete(handle);
+  }
+}
+
 async function syncFolder(folder: string): Promise<void> {
-  const handle = await fs.open(folder);
+  const handle = await openFile(folder);
   try {
     await handle.sync();
   } finally {
-    await handle.close();
+    await closeFile(handle);
   }
 }
 
