@@ -29,6 +29,7 @@ export { matchesOutput, parseTutorial } from './tutorial.ts';
 export type { Command, Step } from './tutorial.ts';
 export { newCertificate, writeCertificate } from './certificate.ts';
 export type { CertificateSettings } from './certificate.ts';
+export { offeredProtocols } from './offered-protocols.ts';
 export { LIMIT_MS, pause, repeatUntil, until, type Condition } from './wait.ts';
 export { AWKWARD_COLUMNS, AWKWARD_ROWS } from './awkward-values.ts';
 export { Dice, type Weighted } from './dice.ts';

@@ -1,7 +1,7 @@
-/** Requests to targets that do not respond. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { offeredProtocols } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { HttpPoster } from './http-poster.ts';
 
@@ -18,4 +18,12 @@ test.each([
   const url = `http://u:s3cret@127.0.0.1:${(server.address() as AddressInfo).port}${path}`;
   const failure = await poster.post({ name: 'chat', kind: 'webhook', url }, '{}');
   expect(failure).toEqual({ reason, isTransient: true });
+});
+
+test('a target is offered only HTTP/1.1', async () => {
+  const poster = new HttpPoster();
+  onTestFinished(() => poster.close());
+  const post = (endPoint: string) =>
+    poster.post({ name: 'chat', kind: 'webhook', url: `https://${endPoint}` }, '{}');
+  expect(await offeredProtocols(post)).toEqual(['http/1.1']);
 });

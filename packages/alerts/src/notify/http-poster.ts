@@ -35,8 +35,8 @@ export class HttpPoster {
       url.pathname = `${url.pathname.replace(/(?<!\/)\/+$/, '')}/api/v2/alerts`;
     const signal = AbortSignal.timeout(this.#timeoutMs);
     try {
-      const connect = { timeout: this.#timeoutMs };
-      this.#agent ??= import('undici').then((undici) => new undici.Agent({ connect }));
+      const options = { connect: { timeout: this.#timeoutMs }, allowH2: false };
+      this.#agent ??= import('undici').then((undici) => new undici.Agent(options));
       const agent = await this.#agent;
       const response = await agent.request({
         origin: url.origin,

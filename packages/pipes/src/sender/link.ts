@@ -219,6 +219,8 @@ async function agentFor({ name, ca: file }: PipeTarget): Promise<Agent> {
   const ca = file === undefined ? {} : { ca: await readFile(file).catch(unreadable) };
   const undici = await import('undici');
   return new undici.Agent({
+    // A proxy may offer HTTP/2, but the timeouts here are chosen for a connection per request.
+    allowH2: false,
     connect: { ...ca, timeout: CONNECT_MS, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS },
     bodyTimeout: SILENCE_MS,
     maxResponseSize: RESPONSE_BYTES_MAX,

@@ -94,6 +94,8 @@ export class Connections {
       pool = new undici.Pool(`${scheme}://${this.#route(endPoint)}`, {
         connections: SOCKETS[lane],
         pipelining: 1,
+        // Each request has a socket to itself, so that none waits behind another's bytes.
+        allowH2: false,
         keepAliveTimeout: CLIENT_IDLE_MS,
         keepAliveMaxTimeout: CLIENT_IDLE_MS,
         headersTimeout: 0,
@@ -116,6 +118,7 @@ export class Connections {
         connect = undici.buildConnector({
           timeout: this.#connectTimeoutMs,
           minVersion: 'TLSv1.2',
+          allowH2: false,
           ca,
         });
       }

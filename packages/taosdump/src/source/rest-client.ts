@@ -35,7 +35,7 @@ export class RestClient {
 
   constructor(base: string, { user, password }: Pick<Connection, 'user' | 'password'>) {
     this.#base = base;
-    this.#pool = new Pool(new URL(base).origin);
+    this.#pool = new Pool(new URL(base).origin, { allowH2: false });
     this.#authorization = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
   }
 
