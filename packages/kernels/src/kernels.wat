@@ -154,7 +154,7 @@
       (br_if $pairs (i32.lt_u (local.get $at) (local.get $end)))))
 
   ;; (origin + x) * by, rounded to single precision, which must not overflow or be subnormal. The low
-  ;; 29 bits are rounded away, ties to even.
+  ;; 29 bits are rounded away, ties to even, which spares two conversions.
   (func $toFloats (export "toFloats") (param $at i32) (param $end i32) (param $out i32) (param $origin f64) (param $by f64)
     (local $origins v128) (local $factors v128) (local $x v128) (local $one v128) (local $belowHalf v128) (local $kept v128)
     (local.set $one (i64x2.splat (i64.const 1)))

@@ -35,6 +35,7 @@ export class HttpPoster {
       url.pathname = `${url.pathname.replace(/(?<!\/)\/+$/, '')}/api/v2/alerts`;
     const signal = AbortSignal.timeout(this.#timeoutMs);
     try {
+      // Existing targets have only been sent HTTP/1.1, so HTTP/2 is not offered to them.
       const options = { connect: { timeout: this.#timeoutMs }, allowH2: false };
       this.#agent ??= import('undici').then((undici) => new undici.Agent(options));
       const agent = await this.#agent;

@@ -1,8 +1,8 @@
 import { IncomingMessage } from 'node:http';
 
 /**
- * Whether a request's offer of an upgrade is accepted. Others than a WebSocket, such as the HTTP/2 of
- * Java's HttpClient, may be ignored (RFC 9110, 7.8), and are served as ordinary requests.
+ * Whether a request asks for an upgrade to a WebSocket. A request that offers another upgrade, as
+ * Java's HttpClient does with HTTP/2, is served as an ordinary one (RFC 9110, 7.8).
  */
 export function asksForWebSocket({ headers }: IncomingMessage): boolean {
   return headers.upgrade?.toLowerCase() === 'websocket';

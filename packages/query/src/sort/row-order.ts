@@ -175,7 +175,7 @@ function compareStrings(a: StrVector, i: number, b: StrVector, j: number): numbe
 export function compareKeys(a: TagValue, b: TagValue): number {
   if (a === null || b === null) return a === b ? 0 : a === null ? -1 : 1;
   if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b);
-  // The values of one key have the same type, so neither is a string.
+  // Both values come from one key column, so if they are not strings, both are numbers.
   const x = a as number | bigint;
   const y = b as number | bigint;
   return x < y ? -1 : x > y ? 1 : 0;

@@ -43,7 +43,7 @@ async function readRange(path: string, from: number, to: number): Promise<ArrayB
   }
 }
 
-/** Reads only one chunk ahead of its consumer. */
+/** Decompresses with back-pressure, so that a large file is not read far ahead of the import. */
 function gunzip(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   const output = createGunzip({ chunkSize: CHUNK_BYTES });
   const input = Readable.from(chunks, { highWaterMark: 1 });

@@ -35,6 +35,7 @@ export class RestClient {
 
   constructor(base: string, { user, password }: Pick<Connection, 'user' | 'password'>) {
     this.#base = base;
+    // A proxy may offer HTTP/2, but the source itself speaks only HTTP/1.1.
     this.#pool = new Pool(new URL(base).origin, { allowH2: false });
     this.#authorization = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
   }

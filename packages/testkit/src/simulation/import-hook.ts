@@ -7,7 +7,7 @@ export const IMPORT_ALONE = 'tdnodeImportAlone';
 const SOURCE = /\/packages\/[^/]+\/src\/.*\.ts$/u;
 const DYNAMIC_IMPORT = /\bimport\('[^']+'\)/gu;
 
-/** Wraps the dynamic imports of a source file in calls of that function. */
+/** Wraps the dynamic imports of a source file in calls of the function `IMPORT_ALONE`. */
 export const load: LoadHookSync = (url, context, nextLoad) => {
   const loaded = nextLoad(url, context);
   if (!SOURCE.test(url)) return loaded;
