@@ -16,8 +16,10 @@ export type Outcomes = Record<string, string>;
 
 /** Shorter than a leader goes on without its followers, and longer than a write takes. */
 const LAST_WRITE_MS = 100;
-/** Long enough for elections. */
+/** Long enough for an election to begin. A request waits for its end. */
 const FAILOVER_MS = 3000;
+/** Long enough for an election to end. Each split vote, about one in ten, adds up to 1.3 s. */
+const ELECTION_MS = 12_000;
 /** Longer than the `fsync` of the databases, and than the interval of status reports. */
 const SYNC_MS = 1500;
 
@@ -93,7 +95,8 @@ export class Scene {
       Promise.all(dnodes.map((one) => one.kill({ data: 'drop', names: 'drop' }))),
     );
     await Promise.all(dnodes.filter((one) => one !== last).map((one) => one.start()));
-    await this.cluster.advance(FAILOVER_MS);
+    // If `last` returned before the others have a leader, it could win with its rows.
+    await this.cluster.advance(ELECTION_MS);
     await last.start();
     await this.#settle();
     await this.#noteLostRows();
