@@ -119,18 +119,13 @@ const FULL_ONLY = [
 const SLOW =
   /\/packages\/(?:sim|server\/test\/life|query\/test\/duckdb|taosd\/test\/(?:hosts|model|packaging|releases))\//u;
 
-/**
- * Starts the slow files first, so that no core is idle while the last of them ends. Simulated files
- * run in the order of their names, because a replay must repeat the order of a process.
- */
+/** Starts the slow files first, so that no core is idle while the last of them ends. */
 class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const isSimulated = ({ project }: TestSpecification): boolean => project.name === 'simulated';
-    const simulated = files.filter(isSimulated).sort((a, b) => (a.moduleId < b.moduleId ? -1 : 1));
-    const sorted = await super.sort(files.filter((file) => !isSimulated(file)));
+    const sorted = await super.sort(files);
     const isSlow = ({ project, moduleId }: TestSpecification): boolean =>
       project.name !== 'unit' && SLOW.test(moduleId);
-    return [...sorted.filter(isSlow), ...simulated, ...sorted.filter((file) => !isSlow(file))];
+    return [...sorted.filter(isSlow), ...sorted.filter((file) => !isSlow(file))];
   }
 }
 
@@ -177,11 +172,12 @@ const nodeProjects = [
     isolate: false,
   },
   {
+    // Each file has its own process. In a shared one, its course would depend on the files before it,
+    // and which files those are depends on the machine's speed.
     name: 'simulated',
     include: [SIMULATED],
     ...inProcess,
     runner: 'packages/testkit/src/simulation/runner.ts',
-    isolate: false,
   },
   { name: 'duckdb', include: [DUCKDB], ...inProcess },
   {

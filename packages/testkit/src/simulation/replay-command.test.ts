@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import { replayCommand } from './replay-command.ts';
 
-test('it has the variables that are set, and all files of the process', () => {
+test('it has the variables that are set, and the file', () => {
   const environment = { TDNODE_FULL: '', TDNODE_SEED: '7', HOME: '/root' };
-  expect(replayCommand(['a.sim.test.ts', 'b.sim.test.ts'], environment)).toBe(
-    'TDNODE_SEED=7 npx vitest run --maxWorkers=1 a.sim.test.ts b.sim.test.ts',
+  expect(replayCommand('a.sim.test.ts', environment)).toBe(
+    'TDNODE_SEED=7 npx vitest run a.sim.test.ts',
   );
 });

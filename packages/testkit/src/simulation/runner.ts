@@ -13,20 +13,10 @@ const SEED = Number.parseInt(process.env['TDNODE_SEED'] ?? '0', 10);
 
 const { setTimeout: realSetTimeout, clearTimeout: realClearTimeout } = globalThis;
 const simulation = simulate(SEED);
-/** The files that this process has run. Each finds the modules as the earlier ones left them. */
-const files: string[] = [];
-let resume = await simulation.hold();
+const resume = await simulation.hold();
 
-/** Runs each file in simulated time, and prints how to replay one that fails. */
+/** Runs the process's one file in simulated time, and prints how to replay it if it fails. */
 export default class SimulatedRunner extends TestRunner {
-  async onBeforeCollect(paths: readonly string[]): Promise<void> {
-    files.push(...paths.map((file) => path.relative(this.config.root, file)));
-    // Vitest loads the setup files anew only if `Date.now()` has changed.
-    resume();
-    await new Promise((resolve) => setTimeout(resolve, 1));
-    resume = await simulation.hold();
-  }
-
   /** Vitest has no limit for loading, and an `await` at the top level could wait for ever. */
   override importFile(...file: Parameters<TestRunner['importFile']>): Promise<unknown> {
     return new Promise((resolve, reject) => {
@@ -46,10 +36,11 @@ export default class SimulatedRunner extends TestRunner {
 
   override async onAfterRunSuite(suite: RunnerTestSuite): Promise<void> {
     if (suite === suite.file) {
-      resume = await simulation.hold();
+      await simulation.hold();
       Object.assign(suite.meta, { simulation: simulation.figures() });
+      const file = path.relative(this.config.root, suite.file.filepath);
       if (suite.result?.state === 'fail')
-        process.stderr.write(`to replay: ${replayCommand(files, process.env)}\n`);
+        process.stderr.write(`to replay: ${replayCommand(file, process.env)}\n`);
     }
     await super.onAfterRunSuite(suite);
   }
