@@ -12,6 +12,7 @@ const SCRIPTS = {
   'drop-tables': 'dropping tables by a condition, beside creating them',
   grants: "queries of users with a grant by tag, beside root's",
   'idle-cluster': 'idle vgroups, and their failover',
+  'idle-pipe': 'CPU time of a nearly idle server with a pipe, beside one without',
   limits: 'resident memory and stalls, against their limits',
   mqtt: 'a source beside mosquitto_sub',
   neighbours: "other clients' latency beside heavy statements",

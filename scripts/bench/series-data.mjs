@@ -7,6 +7,7 @@ const DEVICES = 2;
 export const SERIES_PER_HOST = METRICS * DEVICES;
 const HOSTS_PER_REQUEST = 4;
 const INTERVAL_MS = 15_000;
+export const HEADERS = { 'content-encoding': 'snappy', 'content-type': 'application/x-protobuf' };
 
 const nameOf = (metric) => `node_part${Math.floor(metric / 10)}_counter${metric % 10}_total`;
 
@@ -44,11 +45,19 @@ function writeSeries({ labels, sample }, writer) {
   writer.writeMessage(2, writeSample, sample);
 }
 
-function encodedLabels(host, series) {
+/** Encodes the labels of a series, which must be in the order of their names. */
+export function encodedLabels(labels) {
   const writer = new PbfWriter();
-  for (const label of Object.entries(labelsOf(host, series)))
-    writer.writeMessage(1, writeLabel, label);
+  for (const label of Object.entries(labels)) writer.writeMessage(1, writeLabel, label);
   return writer.finish();
+}
+
+/** The body of a request. Each series has `encodedLabels`, and a sample of `value` and `ms`. */
+export function requestBody(allSeries) {
+  const writer = new PbfWriter();
+  for (const series of allSeries) writer.writeMessage(1, writeSeries, series);
+  // The library's result keeps a buffer of the uncompressed size.
+  return Buffer.from(compressSync(writer.finish()));
 }
 
 /** All requests are compressed in advance, so that the sender takes little of the machine. */
@@ -69,16 +78,14 @@ export class Scrapes {
     const all = [];
     for (let host = firstHost; host < endHost; host++)
       for (let series = 0; series < SERIES_PER_HOST; series++)
-        all.push({ host, series, labels: encodedLabels(host, series) });
+        all.push({ host, series, labels: encodedLabels(labelsOf(host, series)) });
     for (const [scrape, bodies] of this.bodies.entries()) {
-      const writer = new PbfWriter();
       const ms = this.firstMs + scrape * INTERVAL_MS;
-      for (const { host, series, labels } of all) {
-        const sample = { value: valueOf(host, series, scrape), ms };
-        writer.writeMessage(1, writeSeries, { labels, sample });
-      }
-      // The library's result keeps a buffer of the uncompressed size.
-      bodies.push(Buffer.from(compressSync(writer.finish())));
+      const scraped = all.map(({ host, series, labels }) => ({
+        labels,
+        sample: { value: valueOf(host, series, scrape), ms },
+      }));
+      bodies.push(requestBody(scraped));
     }
   }
 }

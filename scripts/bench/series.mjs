@@ -3,7 +3,7 @@ import { readFlags } from './flags.mjs';
 import { medians, memoryOf, secondsOf } from './measures.mjs';
 import { programIn, startServer, stopServers } from './own-server.mjs';
 import { startVictoria } from './own-victoria.mjs';
-import { SERIES_PER_HOST, Scrapes } from './series-data.mjs';
+import { HEADERS, SERIES_PER_HOST, Scrapes } from './series-data.mjs';
 import { concurrently } from './writes.mjs';
 
 const HELP = `npm run bench -- series [flags]
@@ -15,7 +15,6 @@ const HELP = `npm run bench -- series [flags]
   --victoria <program>   also measure this victoria-metrics`;
 /** The CPU time of a stage includes this long after its last response, for flushes. */
 const SETTLE_MS = 3000;
-const HEADERS = { 'content-encoding': 'snappy', 'content-type': 'application/x-protobuf' };
 
 const flags = readFlags(
   { hosts: 400, scrapes: 30, turns: 1, port: 0, baseline: '', victoria: '' },

@@ -39,6 +39,12 @@ test('many series are written and counted, beside another build', async () => {
   expect(stdout.match(/ [\d.]+ +[\d.]+ \([\d.]+\)$/gmu)).toHaveLength(5);
 });
 
+test('an idle pipe is timed beside a paused one, and copies every sample', async () => {
+  const words = ['idle-pipe', '--warm-up', '5', '--seconds', '5'];
+  const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, ...words]);
+  expect(stdout.match(/^(?:paused|running)(?: +[\d.]+){3}$/gmu)).toHaveLength(2);
+});
+
 test('cold queries have the results of cached ones', async () => {
   const words = ['cold', '--scale', '0.002'];
   const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, ...words]);
