@@ -1,4 +1,5 @@
 /** Reads the feeds of all vgroups, and gathers their rows by table, where they compress best. */
+import { isDeepStrictEqual } from 'node:util';
 import {
   ErrorCode,
   TaosError,
@@ -42,7 +43,7 @@ export function isGap(error: unknown): boolean {
 
 /** The rows of one version of a schema, in one mode. */
 class Gathered {
-  readonly signature: string;
+  readonly #first: FeedRows;
   readonly #schema: SourceTable;
   readonly #mode: Block['mode'];
   readonly #columns: readonly PipeColumn[];
@@ -55,11 +56,22 @@ class Gathered {
   #lastIds: FeedRows['ids'];
   #rows = 0;
 
-  constructor({ source, columns, ids }: FeedRows, signature: string, mode: Block['mode']) {
-    this.#mode = mode;
-    this.signature = signature;
+  constructor(first: FeedRows) {
+    const { source, columns, ids, mode } = first;
+    this.#first = first;
+    this.#mode = mode === 'insert' ? undefined : mode;
     this.#schema = tableOf({ name: source, uid: ids?.uid });
     this.#columns = ids?.colIds.map((colId, i) => ({ ...columns[i]!, colId })) ?? columns;
+  }
+
+  /** Whether further rows of its schema have the same columns and mode. */
+  accepts({ columns, ids, mode }: FeedRows): boolean {
+    const first = this.#first;
+    return (
+      mode === first.mode &&
+      isDeepStrictEqual(columns, first.columns) &&
+      isDeepStrictEqual(ids?.colIds, first.ids?.colIds)
+    );
   }
 
   add({ batch, tables, frame, ids }: FeedRows): void {
@@ -189,11 +201,9 @@ export class PipeFeed {
         memory.set(2 * bytes);
         for (const event of rows.events ?? []) events.push(event);
         if (rows.batch.rows === 0) continue;
-        const mode = rows.mode === 'insert' ? undefined : rows.mode;
         const schema = rows.ids?.uid ?? rows.source;
-        const signature = JSON.stringify([rows.columns, rows.ids?.colIds, mode]);
-        if (latest.get(schema)?.signature !== signature) {
-          all.push(new Gathered(rows, signature, mode));
+        if (latest.get(schema)?.accepts(rows) !== true) {
+          all.push(new Gathered(rows));
           latest.set(schema, all.at(-1)!);
         }
         latest.get(schema)!.add(rows);
