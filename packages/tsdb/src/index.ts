@@ -28,6 +28,7 @@ export { checkStore, storeSummary } from './integrity/check.ts';
 export type { AffectedRows, StoreDamage, StoreFileCheck } from './integrity/check.ts';
 export { isManifestRebuildable, repairStore } from './integrity/repair.ts';
 export type { KnownDelete } from './integrity/deletes.ts';
+export { WrittenBatches } from './memtable/written-batches.ts';
 export { WrittenRows, type WrittenCursor } from './memtable/written-rows.ts';
 export { cursorBytes } from './cursor/scratch.ts';
 export { findRows } from './cursor/find-rows.ts';

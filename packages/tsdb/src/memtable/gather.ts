@@ -288,7 +288,8 @@ function continueOffsets(
   for (let i = 1; i <= count; i++) target[row + i] = source[at + i]! + shift;
 }
 
-function stringBytes(pool: GroupPool, range: RunRange, column: GatherColumn): number {
+/** The bytes of a string column's values in a range. */
+export function stringBytes(pool: GroupPool, range: RunRange, column: GatherColumn): number {
   let size = 0;
   for (let run = range.runBegin; run <= range.runLast; run++) {
     const group = range.group[run]!;

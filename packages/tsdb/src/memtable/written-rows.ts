@@ -10,7 +10,8 @@ import { GroupPool } from './group-pool.ts';
 import { grownInt32 } from './grow.ts';
 import type { RunRange } from './run-list.ts';
 
-const END = -1;
+/** Ends a table's list of runs. */
+export const NO_RUN = -1;
 /**
  * The initial length of the arrays. V8 keeps arrays this small on its heap, which is far cheaper
  * than buffers. That matters because a write may have hundreds of schemas.
@@ -68,7 +69,7 @@ export class WrittenRows {
       this.group[run] = id;
       this.from[run] = rowFrom[i]!;
       this.to[run] = rowFrom[i + 1]!;
-      this.nextRun[run] = END;
+      this.nextRun[run] = NO_RUN;
       const table = this.#tables.get(uids[i]!);
       if (table === undefined) {
         this.#tables.set(uids[i]!, this.uids.push(uids[i]!) - 1);
@@ -113,7 +114,7 @@ class Cursor implements WrittenCursor, WrittenBlock, RunRange {
   readonly #scratch: readonly ColumnScratch[];
   readonly #vectors: (Vector | undefined)[];
   #times: Float64Array | undefined;
-  #run = END;
+  #run = NO_RUN;
   /** The number of rows of `#run` that earlier blocks have returned. */
   #taken = 0;
 
@@ -133,12 +134,12 @@ class Cursor implements WrittenCursor, WrittenBlock, RunRange {
 
   next(): WrittenBlock | undefined {
     const { pool, group, from, to, nextRun } = this.#source;
-    if (this.#run === END) return undefined;
+    if (this.#run === NO_RUN) return undefined;
     this.rows = 0;
     this.runLast = -1;
     this.#times = undefined;
     this.#vectors.fill(undefined);
-    while (this.#run !== END && this.rows < MAX_BATCH_ROWS) {
+    while (this.#run !== NO_RUN && this.rows < MAX_BATCH_ROWS) {
       const run = this.#run;
       const first = from[run]! + this.#taken;
       const time = pool.ts(group[run]!, first);
@@ -188,6 +189,6 @@ class Cursor implements WrittenCursor, WrittenBlock, RunRange {
   }
 
   close(): void {
-    this.#run = END;
+    this.#run = NO_RUN;
   }
 }

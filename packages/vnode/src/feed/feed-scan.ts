@@ -35,17 +35,6 @@ class FeedTable implements ScanTable {
   }
 }
 
-/** Its name is its uid, since a dropped table and its successor may have the same name. */
-class NumberedTable extends FeedTable {
-  override get name(): string {
-    return String(this.uid);
-  }
-
-  override nameBytes(): Uint8Array {
-    return Buffer.from(this.name, 'latin1');
-  }
-}
-
 /**
  * Scans the rows that some WAL records wrote to one supertable or normal table, for a fragment that
  * returns rows in no particular order. Blocks are returned in write order. Purged tables are
@@ -57,7 +46,6 @@ export class FeedScan implements Scan {
   readonly #schema: MetaSchema;
   readonly #rows: WrittenRows;
   readonly #isWanted: (uid: number) => boolean;
-  readonly #Table: typeof FeedTable;
   #cursor: WrittenCursor | undefined;
 
   constructor(
@@ -65,9 +53,7 @@ export class FeedScan implements Scan {
     schema: MetaSchema,
     rows: WrittenRows,
     isWanted: (uid: number) => boolean,
-    { withIds = false } = {},
   ) {
-    this.#Table = withIds ? NumberedTable : FeedTable;
     this.#isWanted = isWanted;
     this.#meta = meta;
     this.#schema = schema;
@@ -110,6 +96,6 @@ export class FeedScan implements Scan {
   #tableAt(position: number): ScanTable | undefined {
     const uid = this.#rows.uids[position]!;
     const tid = this.#isWanted(uid) ? this.#meta.tables.find(uid) : 0;
-    return tid === 0 ? undefined : new this.#Table(this.#meta, uid, tid, position);
+    return tid === 0 ? undefined : new FeedTable(this.#meta, uid, tid, position);
   }
 }

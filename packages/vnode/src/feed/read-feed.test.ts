@@ -1,8 +1,12 @@
 /** What readers of the feed learn of deletes, corrections and drops. */
 import { decode } from '@tdnode/codec';
+import { BATCH_BYTES, cellAt, decodeBatch, type Batch, type Cell } from '@tdnode/common';
 import { OLDEST_OFFSET, feedFrame, type Change } from '@tdnode/contracts';
+import { runFragment } from '@tdnode/query';
 import { expect, test } from 'vitest';
 import { A, B, METERS, PUMP, PUMPS, SoleVnode } from '../../test/sole-vnode.ts';
+import type { Vnode } from '../vnode.ts';
+import { nameOf } from './events.ts';
 import { readFeed } from './read-feed.ts';
 
 /** The offset after the creation of the tables. */
@@ -11,22 +15,41 @@ const TIMES = { selection: { kind: 'times', schemaUid: METERS } };
 const HIDE: Change = { kind: 'hide', isComplete: false, uids: [A] };
 const REVEAL: Change = { kind: 'reveal', uid: A, name: 'back' };
 
-/** One response: its header, and the mode and uid of each table that has rows in it. */
+/**
+ * One response: its header, its batches, the cells of all rows with their table's name last, and the
+ * mode and uid of each table that has rows in it.
+ */
 function read({ vnode }: SoleVnode, request = {}) {
   vnode.sync();
   vnode.replica.persist();
   const frames = [];
+  const batches: Batch[] = [];
+  const cells: Cell[][] = [];
   const rows: [string, number][] = [];
-  const noteTables = (_, scan) => {
-    const { name, mode = 'insert' } = frames.at(-1);
-    for (const { uid } of scan.childTables(Number(name.slice(1)))) rows.push([mode, uid]);
-    return [];
-  };
   const whole = { selection: { kind: 'database' }, from: FIRST, splits: [], ...request };
-  for (const frame of readFeed(vnode, whole, noteTables))
-    if (frame !== undefined) frames.push(decode(feedFrame, frame));
-  return { ...frames[0], rows };
+  for (const bytes of readFeed(vnode, whole, runFragment)) {
+    if (bytes === undefined) continue;
+    const frame = decode(feedFrame, bytes);
+    if (frame !== undefined) {
+      frames.push(frame);
+      continue;
+    }
+    const batch = decodeBatch(bytes);
+    const { mode = 'insert' } = frames.at(-1);
+    batches.push(batch);
+    for (let row = 0; row < batch.rows; row++)
+      cells.push(batch.columns.map((column) => cellAt(column, row)));
+    const names = new Set(cells.slice(-batch.rows).map((row) => textOf(row.at(-1))));
+    for (const name of names) rows.push([mode, uidOf(vnode, name)]);
+  }
+  return { ...frames[0], batches, cells, rows };
 }
+
+/** With `withIds`, a table's name in a batch is its uid. */
+const uidOf = ({ meta }: Vnode, name: string): number =>
+  [A, B, PUMP].find((uid) => nameOf(meta, uid) === name) ?? Number(name);
+
+const textOf = (cell: Cell): string => Buffer.from(cell).toString();
 
 function erase(host: SoleVnode, ...times: number[]): void {
   const rows = times.map((at) => ({ at }));
@@ -42,6 +65,52 @@ test('a subscriber gets updated rows and no erased ones, and a pipe gets both in
     ['erase', A],
     ['replace', B],
   ]);
+});
+
+test('rows come table after table and in write order, with NULL for what a write has left out', () => {
+  const host = new SoleVnode();
+  const wide = 2n ** 60n + 1n;
+  host.insert(
+    { at: 5, v: 1 },
+    { uid: B, at: 0, note: Buffer.from('b') },
+    { uid: PUMP, at: 0, v: 2 },
+    { at: 3, v: wide, note: Buffer.from('a') },
+    { at: 5, v: null },
+  );
+  const readable = read(host).cells.map(([time, v, note, name]) => [
+    textOf(name),
+    time - host.start,
+    v === null ? null : BigInt(v),
+    note === null ? null : textOf(note),
+  ]);
+  expect(readable).toEqual([
+    [`t${A}`, 5, 1n, null],
+    [`t${A}`, 3, wide, 'a'],
+    [`t${A}`, 5, null, null],
+    [`t${B}`, 0, null, 'b'],
+    [`t${PUMP}`, 0, 2n, null],
+  ]);
+});
+
+test.each([
+  ['many', 10_000, () => 1],
+  ['a few long', 3000, (row: number) => (row >= 1400 && row < 1600 ? 16_000 : 1)],
+])('a write of %s strings is cut into bounded batches', (_kind, count, lengthOf) => {
+  const host = new SoleVnode();
+  const written = Array.from({ length: count }, (_, at) => ({
+    uid: at < count / 2 ? A : B,
+    at,
+    v: at,
+    note: Buffer.alloc(lengthOf(at), 'n'),
+  }));
+  host.run(host.submitOf(undefined, written));
+  const { batches, cells } = read(host);
+  expect(batches.length).toBeGreaterThan(2);
+  for (const { columns } of batches)
+    expect(columns[2].bytes.length).toBeLessThanOrEqual(BATCH_BYTES);
+  expect(
+    cells.map(([time, v, note, name]) => [time - host.start, v, note.length, textOf(name)]),
+  ).toEqual(written.map(({ uid, at, note }) => [at, at, note.length, `t${uid}`]));
 });
 
 test('a pipe gets nothing that came from its target, and nothing of other supertables', () => {

@@ -16,13 +16,12 @@ import {
   type FeedHead,
   type FeedHistory,
   type FeedRequest,
-  type FeedSchema,
   type FeedSelection,
   type FeedEvent,
 } from '@tdnode/contracts';
-import { wholeRowsFragment, type RunFragment } from '@tdnode/query';
+import type { RunFragment } from '@tdnode/query';
 import { WrittenRows } from '@tdnode/tsdb';
-import type { Meta, MetaSchema } from '../meta/meta.ts';
+import type { Meta } from '../meta/meta.ts';
 import type { Vnode } from '../vnode.ts';
 import { eventsOf, nameOf, unreadableOf } from './events.ts';
 import { FeedScan } from './feed-scan.ts';
@@ -30,6 +29,7 @@ import { loadChunk, loadProof } from './load-records.ts';
 import { readChunk } from './read-chunk.ts';
 import { readTimes } from './read-times.ts';
 import { planSkips, type RowSelection } from './skipped-rows.ts';
+import { WholeRows } from './whole-rows.ts';
 
 type Frames = Generator<Uint8Array | undefined>;
 
@@ -212,44 +212,16 @@ function* rowsInMode(
     if (!bySchema.has(schemaUid)) bySchema.set(schemaUid, new WrittenRows());
     bySchema.get(schemaUid)!.add(group);
   }
+  let whole: WholeRows | undefined;
   for (const [schemaUid, rows] of bySchema) {
     const known = meta.schema(schemaUid);
     if (known === undefined || known.name !== (supertable ?? known.name)) continue;
-    const scan = new FeedScan(meta, { ...known }, rows, (uid) => isWanted(uid, schemaUid), {
-      withIds,
-    });
-    const { name, schema } = known;
+    const isWantedTable = (uid: number): boolean => isWanted(uid, schemaUid);
     if (selection.kind === 'rows') {
-      yield* runFragment(selection.fragment, scan);
-      continue;
+      yield* runFragment(selection.fragment, new FeedScan(meta, { ...known }, rows, isWantedTable));
+    } else {
+      whole ??= new WholeRows(meta, mode, withIds);
+      yield* whole.frames(known, rows, isWantedTable);
     }
-    // Topics and pipes of a database leave out the states of its rollups.
-    if (isStateTableName(name)) continue;
-    const columns = schema.columns.map((one) => ({
-      name: one.name,
-      type: one.type,
-      bytes: one.bytes,
-    }));
-    yield encode(feedFrame, {
-      kind: 'schema',
-      name,
-      columns,
-      ...(mode === 'insert' ? {} : { mode }),
-      ...(withIds && { ids: idsOf(meta, known, rows) }),
-    });
-    yield* runFragment(wholeRowsFragment(schemaUid, schema), scan);
   }
-}
-
-function idsOf(
-  meta: Meta,
-  { uid, schema }: MetaSchema,
-  { uids }: WrittenRows,
-): NonNullable<FeedSchema['ids']> {
-  return {
-    uid,
-    colIds: schema.columns.map(({ colId }) => colId),
-    tables: uids,
-    names: uids.map((table) => nameOf(meta, table)),
-  };
 }
