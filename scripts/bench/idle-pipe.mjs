@@ -68,6 +68,8 @@ async function startEdge(name, { program, isPaused }) {
 
 /** Throws unless the copy has every sample. */
 async function checkCopy({ server }) {
+  // After a short run on a busy machine, the pipe may still be creating the supertables.
+  while ((await server.query('show pipes'))[0].lag_ms !== 0n) await pause(1000);
   const results = await server.query('check pipe p');
   const equal = results.filter(({ status }) => status === 'equal');
   const rows = equal.reduce((sum, result) => sum + Number(result.rows), 0);
