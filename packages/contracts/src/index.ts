@@ -94,6 +94,7 @@ export { ANY_VALUE, encodedValueHash, tagValueHash, valueHashOf } from './tag-va
 export * from './services/directory.ts';
 export type { StoredSetting, StoredSettings } from './records/settings.ts';
 export {
+  ANNOUNCED_COL_ID,
   NO_SOURCE_ID,
   asideName,
   asideSuffix,

@@ -1,9 +1,10 @@
 /** What each call of a sender may overwrite, delete and read at the target. Each test has its own database. */
-import { SqlType } from '@tdnode/common';
+import { ErrorCode, SqlType, TaosError } from '@tdnode/common';
 import { startDnode } from '@tdnode/testcluster';
 import { objectsOf, sql } from '@tdnode/testkit';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { FIRST_TABLE } from '../src/sender/progress.ts';
+import { Copies } from '../src/target/copies.ts';
 import { A, B, FakePlant, M, TAGGED } from './fake-plant.ts';
 import { DAY, T } from './meters.ts';
 import { pipeToken } from './pipe-harness.ts';
@@ -104,6 +105,46 @@ describe('write', () => {
     const rows = [0, 1].map((at) => [at, 3, null]);
     await plant.write(A, rows, 'replace');
     expect(await column('v, w from a')).toEqual([3, 10, 3, null]);
+  });
+
+  test('erases values in a column and a tag whose addition was interrupted before its record', async () => {
+    const { plant, there, column } = await begin();
+    const [ts, v, w] = M.columns;
+    const [site, line] = M.tags;
+    plant.layout = {
+      ...M,
+      columns: [ts, v, { ...w, name: 'x', colId: 4 }],
+      tags: [site, { ...line, name: 'hall', colId: 3 }],
+    };
+    const original = Copies.prototype.record;
+    const record = vi.spyOn(Copies.prototype, 'record');
+    onTestFinished(() => record.mockRestore());
+    record.mockImplementation(async function (this: Copies, ...words) {
+      const isAdded = (await there('describe m')).some(([name]) => name === 'x');
+      if (isAdded) throw new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL);
+      await original.apply(this, words);
+    });
+    await expect(plant.define([])).rejects.toThrow('Request refused');
+    record.mockRestore();
+
+    await plant.define([{ ...A, tags: [1, 5] }], { mode: 'overwrite' });
+    await plant.write(A, [[0, 2, 20]], 'replace');
+    expect(await column('x, hall from m')).toEqual([20, 5]);
+    await plant.define([{ ...A, tags: [1, null] }], { mode: 'overwrite' });
+    await plant.write(A, [[0, 3, null]], 'replace');
+    expect(await column('v, x, hall from m')).toEqual([3, null, null]);
+  });
+
+  test('keeps the values of a column that a user has added after the pipe was refused it', async () => {
+    const { plant, there, column } = await begin();
+    const [ts, v, w] = M.columns;
+    await there('alter stable m add tag x int');
+    plant.layout = { ...M, columns: [ts, v, { ...w, name: 'x', colId: 4 }] };
+    expect(await plant.define([])).toEqual(['stopped']);
+    await there('alter stable m drop tag x', 'alter stable m rename column w to x');
+    expect(await plant.define([])).toEqual([]);
+    await plant.write(A, [[0, 3, null]], 'replace');
+    expect(await column('v, x from a')).toEqual([3, 10]);
   });
 });
 

@@ -15,6 +15,9 @@ import { Level } from '../levels.ts';
 /** The source's id of something that is known only by its name. */
 export const NO_SOURCE_ID = 0;
 
+/** The `colId` of a column or tag that a pipe is about to add. Real ids begin at 1. */
+export const ANNOUNCED_COL_ID = 0;
+
 /** The inflows with one sending database and one prefix own their copies together. */
 export const copyOwner = struct({ id: f64, prefix: string });
 export type CopyOwner = TypeOf<typeof copyOwner>;

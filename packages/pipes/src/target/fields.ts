@@ -1,6 +1,6 @@
 /** Matches the columns, or the tags, of a sender's table with those of its copy. Pure. */
 import type { Column } from '@tdnode/common';
-import { NO_SOURCE_ID, asideName, type CopiedField } from '@tdnode/contracts';
+import { ANNOUNCED_COL_ID, NO_SOURCE_ID, asideName, type CopiedField } from '@tdnode/contracts';
 import type { PipeColumn } from '../protocol/calls.ts';
 import { followsSource } from './names.ts';
 
@@ -93,6 +93,26 @@ export function planRenames(fields: Fields, others: readonly CopiedField[]): Ren
   ];
 }
 
+/** The entries for the sent columns that the table lacks, and that are not announced yet. */
+export function announcements(fields: Fields): CopiedField[] {
+  const { sent, own } = fields;
+  const isLacking = (column: PipeColumn): boolean =>
+    copyOf(fields, column) === undefined && own.every(({ name }) => name !== column.name);
+  return sent
+    .filter((column) => isLacking(column) && !isAnnounced(fields, column))
+    .map(({ colId = NO_SOURCE_ID, name }) => ({
+      colId: ANNOUNCED_COL_ID,
+      sourceId: colId,
+      sourceName: name,
+      isDropped: false,
+      isReused: false,
+    }));
+}
+
+function isAnnounced({ known }: Fields, { name }: PipeColumn): boolean {
+  return known.some(({ colId, sourceName }) => colId === ANNOUNCED_COL_ID && sourceName === name);
+}
+
 /**
  * What is known once the table has grown to `grown`. `isCurrent` says that `sent` is the source's
  * whole schema as it is now, and that its renames have been dealt with. With `isMirror`, the
@@ -128,7 +148,8 @@ export function knownAfter(
     }
     // Ids are consecutive unless a column was dropped, which may have had this name.
     const mayBeAddedAgain = !isMirror && sourceId > (sent[0]!.colId ?? 0) + position;
-    const existed = own.some(({ name }) => name === column.name);
+    // An announced column was added by an interrupted call, and so has no earlier values.
+    const existed = own.some(({ name }) => name === column.name) && !isAnnounced(fields, column);
     after.set(column, {
       colId: grown.find(({ name }) => name === column.name)!.colId,
       sourceId,

@@ -1,5 +1,6 @@
 /** The copy of a supertable or normal table, and how its columns and tags follow the sender's. */
 import { isDeepStrictEqual } from 'node:util';
+import type { Column } from '@tdnode/common';
 import {
   NO_SOURCE_ID,
   forgottenRenameText,
@@ -13,7 +14,14 @@ import type { SchemaState, WantedTable } from '@tdnode/coordinator';
 import type { Conflict, Layout } from '../protocol/calls.ts';
 import { conflictOf, copyOf, isTooLong, withoutCopy, type Copies } from './copies.ts';
 import { withMeasuredHistory } from './field-history.ts';
-import { knownAfter, planRenames, withOwnNames, type Fields, type Rename } from './fields.ts';
+import {
+  announcements,
+  knownAfter,
+  planRenames,
+  withOwnNames,
+  type Fields,
+  type Rename,
+} from './fields.ts';
 import { withPipeTag } from './pipe-tag.ts';
 
 const ROLES = ['column', 'tag'] as const;
@@ -108,8 +116,7 @@ export class SchemaCopy {
     readonly adjust: (copy: Copy) => Copy;
   }): Promise<Grown | Unfit> {
     const copies = this.#copies;
-    const state =
-      this.#evidentState() ?? (await copies.tables.ensureSchema(this.#wanted(), options));
+    const state = this.#evidentState() ?? (await this.#ensureSchema(options));
     if (state.kind !== 'fits') return state;
     const matched = this.#recordOf(state.meta, options.isCurrent);
     const copy = options.adjust(
@@ -126,6 +133,32 @@ export class SchemaCopy {
     if (state.kind === 'conflict') return conflictOf(layout, 'stopped', state.reason);
     if (state.meta === undefined) return withoutCopy(layout);
     return conflictOf(layout, 'stopped', `the target lacks the effect of ${state.statements[0]}`);
+  }
+
+  /**
+   * Adding a column and recording it are two steps. After an interruption between them, the next call
+   * would take the column for the target's own, whose values the source's NULLs must not erase. So the
+   * record announces new columns and tags first.
+   */
+  async #ensureSchema(options: { readonly creates: boolean }): Promise<SchemaState> {
+    const copies = this.#copies;
+    const { schema } = this.#matches;
+    const columns = announcements(this.fields('column'));
+    const tags = announcements(this.fields('tag'));
+    if (schema.kind !== 'copy' || columns.length + tags.length === 0)
+      return copies.tables.ensureSchema(this.#wanted(), options);
+
+    await copies.record([withMoreFields(schema.copy, columns, tags)]);
+    const state = await copies.tables.ensureSchema(this.#wanted(), options);
+    if (state.kind === 'fits') return state;
+
+    // Withdraw what was refused, because a user may now give its name to a column with values.
+    const grown = state.meta?.schema;
+    const addedColumns = columns.filter(isAmong(grown?.columns));
+    await copies.record([
+      withMoreFields(schema.copy, addedColumns, tags.filter(isAmong(grown?.tags))),
+    ]);
+    return state;
   }
 
   /** The pipe's tag is what tells the plants apart, so no sender renames it. */
@@ -171,4 +204,20 @@ export class SchemaCopy {
     const { own } = this;
     return { ...own, shape: (existing) => withPipeTag(own, this.#copies.sender.tag, existing) };
   }
+}
+
+function withMoreFields(
+  copy: Copy,
+  columns: readonly CopiedField[],
+  tags: readonly CopiedField[],
+): Copy {
+  return {
+    ...copy,
+    columns: [...(copy.columns ?? []), ...columns],
+    tags: [...(copy.tags ?? []), ...tags],
+  };
+}
+
+function isAmong(own: readonly Column[] = []): (field: CopiedField) => boolean {
+  return ({ sourceName }) => own.some(({ name }) => name === sourceName);
 }
