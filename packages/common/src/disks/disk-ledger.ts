@@ -7,6 +7,7 @@ import { SpaceLimit } from './space-limit.ts';
  * - `written`: the output of background work that has not ended.
  * - `lent`: files that go when the query, backup or copy that uses them ends.
  * - `unflushed`: the WAL of rows in memory, whose flush needs about as much again.
+ * - `admitted`: writes since the engine last entered `unflushed`.
  * - `kept`: all that a shortage may give up.
  * - `keptInSegments`: the part of `kept` that only a rewrite can free.
  * - `garbage`: rows that nothing can bring back, and that wait for a rewrite.
@@ -17,6 +18,7 @@ const ENTRIES = [
   'written',
   'lent',
   'unflushed',
+  'admitted',
   'kept',
   'keptInSegments',
   'garbage',

@@ -20,7 +20,7 @@ function open(free: number, sizes: Sizes, state: DiskState = 'ok') {
     isFlushing: false,
     replica: { askForPause: () => actions.push('ask') > 0 },
   };
-  const space = new EngineSpace({
+  const host = {
     clock: { monotonic: () => world.now },
     logger: silentLogger,
     account,
@@ -28,14 +28,15 @@ function open(free: number, sizes: Sizes, state: DiskState = 'ok') {
     vnodes: () => [vnode],
     waitingBytes: () => 0,
     flush: () => void actions.push('flush'),
-  });
+  };
+  const space = new EngineSpace(host);
   const actionsAfter = (ms: number): string[] => {
     world.now += ms;
     space.balance();
     return [...actions.splice(0), ...(space.holdsWrites ? ['wait'] : [])];
   };
   const admit = (mebibytes: number): boolean => space.admit(mebibytes * MIB);
-  return { world, account, actionsAfter, admit };
+  return { world, account, host, actionsAfter, admit };
 }
 
 test.each<[free: number, Sizes, DiskState, string[]]>([
@@ -85,6 +86,16 @@ test.each<[free: number, Sizes, DiskState, records: number, boolean]>([
   const { actionsAfter, admit } = open(free, sizes, state);
   actionsAfter(0);
   expect(admit(records)).toBe(takes);
+});
+
+test('the records of two engines on one disk count together, until their reviews', () => {
+  const { host, actionsAfter, admit } = open(100, { wal: 40 });
+  const other = new EngineSpace({ ...host, vnodes: () => [] });
+  actionsAfter(0);
+  expect(admit(15)).toBe(true);
+  expect(other.admit(15 * MIB)).toBe(false);
+  actionsAfter(1000);
+  expect(other.admit(15 * MIB)).toBe(true);
 });
 
 test('the records between two reviews count together', () => {

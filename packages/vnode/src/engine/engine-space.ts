@@ -71,8 +71,6 @@ export class EngineSpace<Vnode extends SpaceUser> {
   /** Since when writes have had a reason to wait, in monotonic ms. */
   #blockedSince: number | undefined;
   #holdsWrites = false;
-  /** Bytes admitted since the last review, which the account does not have yet. */
-  #admittedBytes = 0;
   /**
    * The size of the last write that `admit` found too large, and since when writes have not fitted,
    * in monotonic ms.
@@ -95,13 +93,15 @@ export class EngineSpace<Vnode extends SpaceUser> {
    */
   admit(bytes: number): boolean {
     const { account } = this.#host;
-    const free = account.settledBytes - this.#admittedBytes;
-    const unflushed = account.total('unflushed') + this.#admittedBytes;
+    // The writes of all engines count, or else each engine would take the whole share.
+    const admitted = account.total('admitted');
+    const free = account.settledBytes - admitted;
+    const unflushed = account.total('unflushed') + admitted;
     const fits = unflushed + bytes <= (free - bytes) * ADMIT_SHARE;
     const isRoomComing = this.#holdsWrites || unflushed > free * FLUSH_SHARE;
     if (fits || !isRoomComing) this.#overflow = undefined;
     else if (this.#putOff(bytes)) return false;
-    this.#admittedBytes += bytes;
+    this.#share.set('admitted', this.#share.get('admitted') + bytes);
     return true;
   }
 
@@ -165,7 +165,7 @@ export class EngineSpace<Vnode extends SpaceUser> {
     const { account } = host;
     const users = host.vnodes().map((vnode) => ({ vnode, space: vnode.space }));
     this.#enter(users.map(({ space }) => space));
-    this.#admittedBytes = 0;
+    this.#share.set('admitted', 0);
 
     const walShare = account.total('unflushed') / account.settledBytes;
     const isTight = walShare > FLUSH_SHARE && host.diskState() === 'ok';
