@@ -9,8 +9,9 @@ const CASES = Number(process.env['TDNODE_CASES'] ?? (isFull ? 3 : 1) * COVERING_
 /** The full run takes seeds that no earlier run has had. */
 const NEW_SEED = Math.floor(Date.now() / 60_000) * COVERING_SEEDS;
 const FIRST_SEED = Number(process.env['TDNODE_SEED'] ?? (isFull ? NEW_SEED : 0));
-/** Shrinking plays some dozens of histories. */
 const TIMEOUT_MS = 900_000;
+/** Shrinking plays dozens of histories. It must end before the timeout, which would hide the failure. */
+const SHRINK_MS = 600_000;
 
 const seeds = Array.from({ length: CASES }, (_, i) => FIRST_SEED + i);
 
@@ -20,7 +21,7 @@ test.each(seeds)('seed %i', { timeout: TIMEOUT_MS }, async (seed) => {
   if (outcome.failure === undefined) return;
   const command = `TDNODE_SEED=${seed} TDNODE_CASES=1 npx vitest run test/life/life.test -t seed`;
   process.stderr.write(`to replay: ${command}\n`);
-  const { script, failure, logs } = await shrink(history, outcome);
+  const { script, failure, logs } = await shrink(history, outcome, SHRINK_MS);
   const { observer = 'the last event', error } = failure!;
   process.stderr.write(logs);
   expect.fail(`${observer} fails after:\n${script.join('\n')}\n${error}`);

@@ -163,10 +163,11 @@ export class StreamCheck {
       slots.filter((slot) => slot[side] !== undefined).map((slot) => slot.start);
     const [selected, stored] = [startsOf('selected'), startsOf('stored')];
     const before = (starts: number[]): number => Math.max(...starts.filter((one) => one < start));
-    const after = (starts: number[]): number => Math.min(...starts.filter((one) => one > start));
+    const nextSelected = Math.min(...selected.filter((one) => one > start));
     // A kept result may cover several of the select's windows, so the wider bounds count.
     const from = Math.min(before(selected), before(stored));
-    const to = Math.max(after(selected), after(stored));
+    // A window's last rows may also belong to a kept result, which lasts until the next stored one.
+    const to = Math.min(...stored.filter((one) => one >= nextSelected));
     if (selected.includes(start)) return { from, to };
     // A late row has joined this window to an earlier one. It stays if that one begins within a kept result.
     return { from: Math.max(...stored.filter((one) => one <= from)), to };
