@@ -301,6 +301,10 @@ export const Level = {
   bucketQuantiles: 40,
   /** The database option `max_size`. */
   sizeLimits: 40,
+
+  // Release 0.8.0
+  /** The vnodes measure what a cut of `max_size` would take before it is ordered. */
+  measuredCuts: 41,
 } as const;
 
 /** The highest level that this build supports. */
