@@ -3,17 +3,20 @@ import type { Clock, Timer } from '@tdnode/common';
 /** One server's view of the cluster's clock. Its timers end with it, as they would with a process. */
 export class DnodeClock implements Clock {
   readonly #clock: Clock;
+  readonly #aheadMs: () => number;
   readonly #timers = new Set<Timer>();
   #hasEnded = false;
   /** While the server is paused: the tasks that have become due. */
   #overdue: Set<() => void> | undefined;
 
-  constructor(clock: Clock) {
+  /** `aheadMs` returns the error of the host's wall clock. */
+  constructor(clock: Clock, aheadMs: () => number) {
     this.#clock = clock;
+    this.#aheadMs = aheadMs;
   }
 
   now(): number {
-    return this.#clock.now();
+    return this.#clock.now() + this.#aheadMs();
   }
 
   monotonic(): number {

@@ -50,6 +50,8 @@ export class LocalDnode extends ServerClient {
   fs: MemoryFileSystem;
   /** How long a background sync takes, if the cluster `hasSlowDisks`. */
   syncMs = 0;
+  /** By how much this host's wall clock is ahead of the cluster's. A change makes it step. */
+  clockAheadMs = 0;
   readonly #hasSlowDisk: boolean;
   readonly #network: Network;
   readonly #walSegmentBytes: number | undefined;
@@ -100,7 +102,7 @@ export class LocalDnode extends ServerClient {
     assert(this.#run === undefined, 'the dnode is not running');
     await this.#ending;
     const { config, set } = this.#file();
-    const clock = new DnodeClock(this.clock);
+    const clock = new DnodeClock(this.clock, () => this.clockAheadMs);
     const sockets = new ClientSockets(Object.values(PortOffset).map((one) => this.port + one));
     this.#network.setUnplugged(this.port, false);
     const disk = this.#hasSlowDisk ? this.#openSlowDisk() : undefined;

@@ -7,6 +7,8 @@ export interface SqlResponse {
   readonly code?: number;
   readonly desc?: string;
   readonly head?: readonly string[];
+  /** The name, type number and width of each column. */
+  readonly column_meta?: readonly (readonly [string, number, number])[];
   readonly data?: readonly (readonly unknown[])[];
   readonly rows?: number;
 }

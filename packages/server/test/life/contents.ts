@@ -11,6 +11,12 @@ interface Reader {
   read(text: string, login?: string): Promise<Rows>;
 }
 
+/** Converts a timestamp of this century from any precision. The model's times are whole ms. */
+export function inMs(time: number): number {
+  if (time > 1e17) return Math.round(time / 1e6);
+  return time > 1e14 ? Math.round(time / 1e3) : time;
+}
+
 /** Ignores the order. */
 export function expectRows(found: Rows, wanted: Rows): void {
   const extra = found.map((row) => JSON.stringify(row));
@@ -23,7 +29,10 @@ export function expectRows(found: Rows, wanted: Rows): void {
     expect.fail(`has ${extra.join(' ') || 'nothing'} instead of ${missing.join(' ') || 'nothing'}`);
 }
 
-/** Compares all columns and tags. `source` is what follows `from`. */
+/**
+ * Compares the tags, and all columns but the padding. `source` is what follows `from`. Rows before
+ * the cut are ignored: a rollup may hold them for a while, and late ones stay until the next cut.
+ */
 export async function expectContents(
   world: Reader,
   source: string,
@@ -40,14 +49,19 @@ export async function expectContents(
     v,
     hasSpare ? spare : 0,
   ]);
-  expectRows(await world.read(select, login), wanted);
+  const found = await world.read(select, login);
+  expectRows(
+    found.filter(([, , ts]) => Number(ts) >= world.reference.cut),
+    wanted,
+  );
 }
 
 /** Compares the source's rows, tables and columns. */
 export async function expectUnchanged(world: Reader): Promise<void> {
   const { live, spare, visible } = world.reference;
   const columns = (await world.read('describe m')).map(([name]) => name);
-  expect(columns).toEqual(['ts', 'v', ...(spare.state === 'live' ? [spare.name] : []), 'site']);
+  const spares = spare.state === 'live' ? [spare.name] : [];
+  expect(columns).toEqual(['ts', 'v', 'pad', ...spares, 'site']);
   const tables = live.map(({ name, site }) => [name, site]);
   expectRows(await world.read('select tags tbname, site from m'), tables);
   await expectContents(world, 'm', visible);

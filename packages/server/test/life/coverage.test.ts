@@ -1,5 +1,6 @@
 /** The model keeps up with the statements and with the manual. */
 import { readFileSync } from 'node:fs';
+import { DB_OPTIONS } from '@tdnode/common';
 import { BUILD_LEVEL } from '@tdnode/contracts';
 import { parseStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
@@ -44,7 +45,9 @@ test('each kind of statement is played, or is listed here', async () => {
     loadReplicas: 3,
     level: BUILD_LEVEL,
     isAged: false,
-    update: 1,
+    options: { ...historyOf(1).options, replica: 3, quorum: 2, update: 1 },
+    clocksAheadMs: [],
+    hasArchive: false,
   };
   const { script, failure } = await playSimulated({ ...start, observers, steps });
   expect(failure).toBeUndefined();
@@ -63,6 +66,11 @@ test("CI's seeds together have every event and every observer", () => {
   expect(new Set(events)).toEqual(new Set(Object.keys(EVENTS)));
   const observers = histories.flatMap((history) => history.observers);
   expect(new Set(observers)).toEqual(new Set(Object.keys(OBSERVERS)));
+});
+
+test.each(DB_OPTIONS)('histories draw several values of the option $name', ({ name }) => {
+  const drawn = Array.from({ length: 16 }, (_, seed) => Reflect.get(historyOf(seed).options, name));
+  expect(new Set(drawn).size).toBeGreaterThan(1);
 });
 
 test.each(Object.entries(RULES))('the manual states %s', (_name, { manual: [page, quote] }) => {

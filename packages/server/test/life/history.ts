@@ -2,10 +2,12 @@
 import { BUILD_LEVEL } from '@tdnode/contracts';
 import { Dice } from '@tdnode/testkit';
 import { CHANGES_UNDER_FAULTS, EVENTS, type EventName } from './events/all.ts';
+import { CLOCK_ERRORS_MS } from './events/clocks.ts';
 import { FAULTS } from './events/faults.ts';
 import { OBSERVERS, type ObserverName } from './observers/all.ts';
 import { QUERIES } from './observers/queries.ts';
 import { STREAMS_BY_TABLE } from './observers/streams.ts';
+import { drawOptions } from './options.ts';
 import { MAX_DNODES, MIN_DNODES, type Start } from './world.ts';
 
 /** So many consecutive seeds together have every event and every observer. */
@@ -14,6 +16,9 @@ export const COVERING_SEEDS = 4;
 const RANDOM_STEPS = 14;
 /** Half of the histories have the default. */
 const STATUS_INTERVALS = [1, 1, 3, 6];
+
+/** What may happen to a successor before an undo merges it. */
+const BEFORE_A_MERGE: readonly EventName[] = ['insert', 'dropColumn', 'overfill', 'passDays'];
 
 export interface Step {
   readonly event: EventName;
@@ -68,7 +73,9 @@ export function historyOf(seed: number): History {
     loadReplicas: events.includes('takeOverBehind') || dice.oneIn(4) ? 2 : 3,
     level: events.includes('raiseLevel') ? BUILD_LEVEL - 1 : BUILD_LEVEL,
     isAged: seed % 2 === 0,
-    update: seed % 3,
+    options: drawOptions(dice, { losesPower: events.includes('powerFailure') }),
+    clocksAheadMs: Array.from({ length: MAX_DNODES }, () => dice.pick(CLOCK_ERRORS_MS)!),
+    hasArchive: observers.has('archivedWal'),
     observers: namesOf(OBSERVERS).filter((name) => observers.has(name)),
     steps: events.map((event) => ({ event, seed: dice.below(2 ** 31) })),
   };
@@ -91,7 +98,9 @@ function eventsOf(own: readonly EventName[], dice: Dice): EventName[] {
   return dice.shuffled([...own, ...drawn]).flatMap((event): EventName[] => {
     if ('isFault' in EVENTS[event]) return [event, dice.weighted(changes).event];
     // Senders do not pause, so a dropped table is often created again at once.
-    const isDrop = event === 'dropTable' || event === 'dropTables';
-    return isDrop && dice.oneIn(2) ? [event, 'recreateTable'] : [event];
+    if (event === 'dropTable' && dice.oneIn(2)) return [event, 'recreateTable'];
+    if (event === 'dropTables' && !dice.oneIn(4))
+      return [event, 'recreateTable', ...dice.subset(BEFORE_A_MERGE), 'undoBesideDelete'];
+    return [event];
   });
 }

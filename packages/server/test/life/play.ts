@@ -80,7 +80,7 @@ class Play {
     await this.#begin();
     await this.#playSteps();
     await this.#check();
-    await undoAll(this.#world, () => this.#check());
+    await undoAll(this.#world, new Dice(this.#history.seed), () => this.#check());
     for (let round = 0; round < FINAL_ROUNDS; round++) await this.#world.round();
     await this.#check();
     for (const [name, { compared, couldFail }] of this.#tallies)
@@ -99,6 +99,7 @@ class Play {
       await createTable(world, name, SITES[at % SITES.length]!, dice);
     if (isAged) for (const event of AGEING) await EVENTS[event].play(world, dice);
     await raiseLevel(world, level);
+    if (isAged) await world.resetLimit();
     for (const name of observers) this.#checks.set(name, await OBSERVERS[name].open(world, name));
     await this.#check();
   }

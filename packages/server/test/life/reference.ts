@@ -2,7 +2,7 @@
 
 export const HOUR = 3_600_000;
 export const DAY = 24 * HOUR;
-/** Rows lie on multiples of this. */
+/** Rows lie on multiples of this, or in a burst of up to ten minutes after one. */
 export const ROW_STEP = 4 * HOUR;
 /** The time of day at which a history plays. The clock may run on for three hours without passing a row. */
 export const TIME_OF_DAY = 13 * HOUR;
@@ -33,7 +33,7 @@ export interface Table {
   name: string;
   site: string;
   state: 'live' | 'dropped' | 'purged';
-  /** By time, with the expired ones. */
+  /** By time, with those that have expired or lie before the cut. */
   readonly rows: Map<number, Row>;
   /** The sites whose stored results may include its rows. */
   readonly sites: Set<string>;
@@ -81,7 +81,9 @@ export class Reference {
   now: number;
   /** The database's option. */
   update: number;
-  replicas = 3;
+  replicas: number;
+  /** The time before which `max_size` may have removed rows. */
+  cut = -Infinity;
   wasRestored = false;
   /** Those of one name are in the order in which they have had it. */
   readonly tables: Table[] = [];
@@ -94,24 +96,35 @@ export class Reference {
 
   readonly #began: number;
 
-  constructor(now: number, update: number) {
+  constructor(now: number, update: number, replicas: number) {
     this.update = update;
+    this.replicas = replicas;
     this.now = now;
     this.#began = now;
   }
 
-  /** Whether `keep` has passed a time at which a row could be written. */
+  /** Whether `keep` or the cut has passed a time at which a row could be written. */
   get hasExpired(): boolean {
-    return this.keptFrom >= this.#began - WRITTEN_DAYS * DAY;
+    return this.cut > -Infinity || this.keptFrom >= this.#began - WRITTEN_DAYS * DAY;
   }
 
-  get keptFrom(): number {
+  get expiredBefore(): number {
     return this.now - KEEP_DAYS * DAY;
   }
 
-  /** No window has both a row from here on and an expired one. */
+  /** The source has all its rows from here on. */
+  get keptFrom(): number {
+    return Math.max(this.expiredBefore, this.cut);
+  }
+
+  /** The start of the first day from which `max_size` has removed no row. */
+  get uncutFrom(): number {
+    return Math.ceil(this.cut / DAY) * DAY;
+  }
+
+  /** Rows from here on can be corrected, because no day has both such a row and a removed one. */
   get recentFrom(): number {
-    return this.keptFrom + 2 * DAY;
+    return Math.max(this.expiredBefore + 2 * DAY, this.uncutFrom);
   }
 
   get live(): Table[] {

@@ -1,7 +1,8 @@
+import { SqlType } from '@tdnode/common';
 import type { LocalDnode } from '@tdnode/testcluster';
 import type { Dice, SqlResponse } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import { expectUnchanged, type Rows } from './contents.ts';
+import { expectUnchanged, inMs, type Rows } from './contents.ts';
 import type { Effect, Reference } from './reference.ts';
 
 const ROOT = 'root:taosdata';
@@ -63,7 +64,7 @@ export class Requests {
 
   /** Runs a statement of the script. When this resolves, it has taken effect once. */
   async run(text: string): Promise<Rows> {
-    this.#world.script.push(`${text};`);
+    this.#world.script.push(`${withoutPadding(text)};`);
     const response = await this.once(() => this.#send(text, ROOT));
     return response?.data ?? [];
   }
@@ -151,6 +152,12 @@ export class Requests {
     this.#world.reference.changes.add({ id, named, wasTried: false, ...effect });
   }
 
+  /** Runs a statement that could be undone, and purges its change. No fault may overlap it. */
+  async runFinally(text: string): Promise<void> {
+    await this.run(text);
+    for (const id of await this.#newChangeIds(text)) await this.run(`purge change ${id}`);
+  }
+
   /** Ascending. */
   async #newChangeIds(text: string): Promise<number[]> {
     const attempt = await this.#attempt(() => this.list('show dropped'));
@@ -166,7 +173,7 @@ export class Requests {
     return (await this.#send(text, ROOT, this.#running)).data ?? [];
   }
 
-  /** Times are numbers. */
+  /** Times are numbers of ms. */
   async read(text: string, login = ROOT): Promise<Rows> {
     return (await this.#send(text, login)).data ?? [];
   }
@@ -196,9 +203,21 @@ export class Requests {
     const [{ headers }, json] = await this.post('/rest/sqlt/d?dialect=3', text, login, dnode);
     const body = JSON.parse(json) as SqlResponse;
     if (body.status !== 'succ')
-      expect.fail(`${text}: ${body.desc}: ${headers.get('x-taos-detail')}`);
-    return body;
+      expect.fail(`${withoutPadding(text)}: ${body.desc}: ${headers.get('x-taos-detail')}`);
+    return withTimesInMs(body);
   }
+}
+
+function withoutPadding(text: string): string {
+  return text.replaceAll(/'[^' ]{100,}'/gu, ({ length }) => `'${length - 2} random characters'`);
+}
+
+function withTimesInMs(body: SqlResponse): SqlResponse {
+  const isTime = body.column_meta?.map(([, type]) => type === SqlType.TIMESTAMP);
+  const data = body.data?.map((row) =>
+    row.map((cell, at) => (isTime?.[at] === true && cell !== null ? inMs(Number(cell)) : cell)),
+  );
+  return data === undefined ? body : { ...body, data };
 }
 
 function warningIn(response: SqlResponse): string {

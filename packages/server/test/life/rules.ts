@@ -110,6 +110,9 @@ export const RULES = {
   rollupsOutlastExpiry: { manual: ['automate/rollups.md', 'The rollup alone answers'] },
   copiesOutlastExpiry: { manual: ['automate/pipes.md', 'remove nothing at the target'] },
   copiesOutlastDeletes: { manual: ['automate/pipes.md', 'also copies [deletes and drops]'] },
+  copiesSayWhatTheyLack: {
+    manual: ['automate/pipes.md', 'the target lacks rows that a `max_size`'],
+  },
   restoredSourcesNeedRepair: { manual: ['automate/pipes.md', 'it is `degraded` until you'] },
   undoComparesValues: {
     manual: ['write/undo.md', 'A later write of the very same values is undone'],

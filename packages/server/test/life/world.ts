@@ -1,10 +1,11 @@
+import { Level } from '@tdnode/contracts';
 import { LocalCluster, type LocalDnode, type Settings } from '@tdnode/testcluster';
 import { FastClock, pause } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { withBackups } from '../../../pipes/test/pair.ts';
-import { CappedDatabase } from './capped.ts';
 import type { Rows } from './contents.ts';
 import { LOAD_DB, Load } from './load.ts';
+import { GRACE_SECONDS, printOptions, type Options } from './options.ts';
 import { DAY, KEEP_DAYS, Reference, TIME_OF_DAY } from './reference.ts';
 import { LOADER, PASSWORD, Requests, isUnmet } from './requests.ts';
 
@@ -16,8 +17,8 @@ const ROUND_MS = 2600;
 const REPORT_MS = 500;
 /** After a fault has ended, the cluster and each observer must catch up within this time. */
 const CATCH_UP_MS = 60_000;
-/** Longer than any history. */
-const GRACE_SECONDS = (300 * DAY) / 1000;
+/** The most that the column `pad` of a row holds. It gives rows their weight, and no observer compares it. */
+export const MAX_PAD = 16_000;
 const WAL_SEGMENT_BYTES = 4096;
 const SYNC_MS = 1;
 /** With these settings, no fault may lose an acknowledged write. */
@@ -31,8 +32,12 @@ export interface Start {
   readonly statusInterval: number;
   /** Those of the load's database. */
   readonly loadReplicas: number;
-  /** The database's option. */
-  readonly update: number;
+  /** Those of the main database, `d`. */
+  readonly options: Options;
+  /** By how much the wall clock of each dnode is ahead at first, in the order in which they join. */
+  readonly clocksAheadMs: readonly number[];
+  /** Whether the WAL is archived. */
+  readonly hasArchive: boolean;
 }
 
 /** A cluster, its reference, and the script of what was done to both. */
@@ -40,7 +45,6 @@ export class World {
   readonly cluster: LocalCluster;
   readonly reference: Reference;
   readonly load: Load;
-  readonly capped = new CappedDatabase();
   readonly requests: Requests = new Requests(this);
   readonly script: string[] = [];
   /** The members of the cluster, running or not. */
@@ -49,8 +53,8 @@ export class World {
   level = 0;
   /** Whether continuous queries may have failed or moved for another reason than their rows. */
   wasDisturbed = false;
-  /** How often a disk has been filled. */
-  fullDisks = 0;
+  /** How often the retained WAL may have been discarded, by a full disk or a small limit. */
+  feedLosses = 0;
   readonly #start: Start;
   #addedSettings: Settings = {};
 
@@ -68,39 +72,63 @@ export class World {
       dropGrace: GRACE_SECONDS,
       offlineThreshold: GRACE_SECONDS,
       maxFirstStreamCompDelay: 1000,
+      maxSQLLength: 1024 ** 2,
+      ...(start.hasArchive && { backupWal: 1, backupWalInterval: 1 }),
     };
     const disks = { walSegmentBytes: WAL_SEGMENT_BYTES, hasSlowDisks: true };
     this.#start = start;
-    this.reference = new Reference(now, start.update);
+    const { update, replica } = start.options;
+    this.reference = new Reference(now, Number(update), Number(replica));
     const load = { seed: start.seed, replicas: start.loadReplicas, now };
     this.load = new Load((text, dice) => this.requests.sendLoad(text, dice), load);
     this.cluster = new LocalCluster({ clock, settings, ...disks });
   }
 
+  get options(): Options {
+    return this.#start.options;
+  }
+
   /** Results go to the database `r`, so that pipes and backups have only the source. */
   async open(level: number): Promise<void> {
-    const { dnodes, update } = this.#start;
+    const { dnodes, options } = this.#start;
     this.note(`the cluster begins with level ${level} at ${literal(this.reference.now)}`);
     this.level = level;
     await this.join({ maxFeatureLevel: level });
     while (this.dnodes.length < dnodes) await this.join();
     await this.settle(() => this.expectMnodes());
+    const { max_size: _, ...unlimited } = options;
     await this.run(
-      `create database d days 1 update ${update} wal_retention_period ${GRACE_SECONDS}`,
+      `create database d ${printOptions(level < Level.sizeLimits ? unlimited : options)}`,
     );
-    await this.run('create database r');
-    await this.run(
-      `create stable m (ts timestamp, v bigint, w int) tags (site varchar(8)) keep ${KEEP_DAYS}`,
-    );
+    await this.createLike('r');
+    const columns = `ts timestamp, v bigint, pad varchar(${MAX_PAD}), w int`;
+    await this.run(`create stable m (${columns}) tags (site varchar(8)) keep ${KEEP_DAYS}`);
     for (const text of this.load.definitions) await this.run(text);
     await this.run(`create user ${LOADER} pass '${PASSWORD}'`);
     await this.run(`grant all on ${LOAD_DB}.* to ${LOADER}`);
+  }
+
+  /** Creates a database that can take the rows or results of `d`. */
+  async createLike(name: string, options = ''): Promise<void> {
+    await this.run(`create database ${name} precision ${this.options.precision}${options}`);
+  }
+
+  /** Gives `d` the `max_size` that was drawn for it. */
+  async resetLimit(): Promise<void> {
+    await this.run(`alter database d max_size ${this.options.max_size}`);
+  }
+
+  setClock(dnode: LocalDnode, aheadMs: number): void {
+    if (aheadMs === dnode.clockAheadMs) return;
+    this.note(`the clock of ${this.nameOf([dnode])} is ${aheadMs} ms ahead from now on`);
+    dnode.clockAheadMs = aheadMs;
   }
 
   async join(settings: Settings = {}): Promise<void> {
     this.note(`dnode ${this.cluster.dnodes.length + 1} joins`);
     const dnode = await this.cluster.join({ ...this.#addedSettings, ...settings });
     dnode.syncMs = SYNC_MS;
+    this.setClock(dnode, this.#start.clocksAheadMs[this.cluster.dnodes.length - 1] ?? 0);
     this.dnodes.push(dnode);
   }
 

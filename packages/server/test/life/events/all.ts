@@ -5,6 +5,7 @@ import { CORRECTIONS } from './corrections.ts';
 import type { LifeEvent } from './event.ts';
 import { FAULTS } from './faults.ts';
 import { MEMBERS } from './members.ts';
+import { SIZES } from './sizes.ts';
 import { TABLES } from './tables.ts';
 import { TAKEOVERS } from './takeovers.ts';
 import { UNDOS } from './undos.ts';
@@ -60,6 +61,7 @@ export const EVENTS = {
   ...UNDOS,
   ...TABLES,
   ...COLUMNS,
+  ...SIZES,
   ...UPKEEP,
   ...STATEMENTS,
   ...FAULTS,

@@ -45,8 +45,17 @@ export function onTable(
   };
 }
 
-export function pickTime({ reference: { now } }: World, dice: Dice): number {
-  return now - (now % ROW_STEP) - dice.below((WRITTEN_DAYS * DAY) / ROW_STEP) * ROW_STEP;
+/** The oldest time at which rows are written and corrected. */
+export function writtenFrom({ reference: { now, uncutFrom } }: World): number {
+  return Math.max(uncutFrom, now - (now % ROW_STEP) - WRITTEN_DAYS * DAY + ROW_STEP);
+}
+
+/** A time up to now, or now and then one within the next day. */
+export function pickTime(world: World, dice: Dice): number {
+  const { now } = world.reference;
+  const newest = now - (now % ROW_STEP);
+  if (dice.oneIn(12)) return newest + (1 + dice.below(DAY / ROW_STEP - 1)) * ROW_STEP;
+  return newest - dice.below(1 + (newest - writtenFrom(world)) / ROW_STEP) * ROW_STEP;
 }
 
 export function pickSpan(world: World, dice: Dice): Span {

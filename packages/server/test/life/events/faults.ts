@@ -134,7 +134,7 @@ export const FAULTS = {
     ...fillDisks,
     mayPurge: true,
     async play(world, dice) {
-      world.fullDisks++;
+      world.feedLosses++;
       await fillDisks.play(world, dice);
       await world.read('purge dropped');
       world.note('purge dropped');

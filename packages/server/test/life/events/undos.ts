@@ -1,23 +1,34 @@
 /** Undoing and purging changes, in any order. */
 import { Level } from '@tdnode/contracts';
+import { pause, type Dice } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import { spanOf, type Change, type Reference, type Table, type TableRow } from '../reference.ts';
-import type { World } from '../world.ts';
+import {
+  rowsOf,
+  spanOf,
+  type Change,
+  type Reference,
+  type Table,
+  type TableRow,
+} from '../reference.ts';
+import { literal, type World } from '../world.ts';
 import type { LifeEvent } from './event.ts';
+
+/** About as long as the undo of a drop takes. */
+const MERGE_MS = 60;
 
 type ChangeOfRows = Extract<Change, { rows: unknown }>;
 
 function onChange(
   weight: number,
   accepts: (change: Change, world: World) => boolean,
-  play: (world: World, change: Change) => Promise<void>,
+  play: (world: World, change: Change, dice: Dice) => Promise<void>,
 ): LifeEvent {
   return {
     weight,
     async play(world, dice) {
       const changes = [...world.reference.changes].filter((change) => accepts(change, world));
       const change = dice.oneIn(2) ? changes.at(-1) : dice.pick(changes);
-      if (change !== undefined) await play(world, change);
+      if (change !== undefined) await play(world, change, dice);
     },
   };
 }
@@ -40,9 +51,10 @@ function canReturn(table: Table, { reference, level }: World): boolean {
   return table.state === 'dropped' && (last === table || isMerged);
 }
 
-/** Undoes what can be undone, from the newest change to the oldest. `check` runs after each. */
-export async function undoAll(world: World, check: () => Promise<void>): Promise<void> {
-  for (const change of [...world.reference.changes].toReversed()) {
+/** Undoes what can be undone, from the newest change to the oldest or the other way. `check` runs after each. */
+export async function undoAll(world: World, dice: Dice, check: () => Promise<void>): Promise<void> {
+  const changes = [...world.reference.changes];
+  for (const change of dice.oneIn(2) ? changes.toReversed() : changes) {
     if (change.wasTried || !canUndo(change, world)) continue;
     world.reference.written = [];
     await undo(world, change);
@@ -52,7 +64,37 @@ export async function undoAll(world: World, check: () => Promise<void>): Promise
 
 async function undo(world: World, change: Change): Promise<void> {
   const isLast = change === [...world.reference.changes].at(-1) && change.id % 2 === 0;
-  const warning = await world.requests.warningOf(`undo ${isLast ? 'last' : change.id}`);
+  await noteUndo(
+    world,
+    change,
+    await world.requests.warningOf(`undo ${isLast ? 'last' : change.id}`),
+  );
+}
+
+/**
+ * A client deletes one of a successor's rows while the undo merges it. No other table has a row of
+ * that time under this name, so the result is the same whichever statement comes first.
+ */
+async function undoBesideDelete(world: World, change: Change, dice: Dice): Promise<void> {
+  const { reference, requests } = world;
+  const tables = change.kind === 'tables' ? [...change.tables] : [];
+  const ownRows = tables.flatMap((table) =>
+    rowsOf([reference.lastNamed(table.name)!]).filter(
+      ({ ts }) => ts >= reference.recentFrom && !table.rows.has(ts),
+    ),
+  );
+  const row = dice.pick(ownRows);
+  if (row === undefined) return undo(world, change);
+  const text = `delete from ${row.table.name} where ts = ${literal(row.ts)}`;
+  const [warning] = await Promise.all([
+    requests.warningOf(`undo ${change.id}`),
+    pause(dice.below(MERGE_MS)).then(() => requests.runFinally(text)),
+  ]);
+  row.table.rows.delete(row.ts);
+  return noteUndo(world, change, warning);
+}
+
+async function noteUndo(world: World, change: Change, warning: string): Promise<void> {
   for (const { id } of undoneWith(change, world.reference))
     expect(warning).toMatch(new RegExp(`later changes.*\\b${id}\\b`, 'u'));
   change.wasTried = true;
@@ -145,6 +187,11 @@ async function purge(world: World, change: Change): Promise<void> {
 
 export const UNDOS = {
   undo: onChange(8, (change, world) => !change.wasTried && canUndo(change, world), undo),
+  undoBesideDelete: onChange(
+    2,
+    (change, world) => change.kind === 'tables' && canUndo(change, world),
+    undoBesideDelete,
+  ),
   undoAgain: onChange(4, (change, world) => change.wasTried && canUndo(change, world), undo),
   purgeChange: onChange(1, ({ wasTried, named }) => !wasTried && named?.state !== 'purged', purge),
 };

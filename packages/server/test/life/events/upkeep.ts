@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import { expectEqualReplicas, type Dice } from '@tdnode/testkit';
 import { LOAD_DB } from '../load.ts';
 import type { World } from '../world.ts';
+import { CLOCKS } from './clocks.ts';
 import type { LifeEvent } from './event.ts';
 
 const ROLES = ['master', 'slave', 'slave'];
@@ -58,6 +59,7 @@ async function move(world: World, dice: Dice, db: string): Promise<void> {
 }
 
 export const UPKEEP = {
+  ...CLOCKS,
   flush: statement('flush database d'),
   compact: statement('compact database d'),
   compactVnodes: {
@@ -67,7 +69,6 @@ export const UPKEEP = {
       await world.run(`compact vnodes in (${Number(vgId)})`);
     },
   },
-  overfill: { weight: 2, play: (world, dice) => world.capped.overfill(world, dice) },
   trim: statement('trim database d'),
   check: {
     weight: 1,

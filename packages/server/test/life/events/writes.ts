@@ -2,11 +2,15 @@
 import type { Dice } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { rowsOf, type Table } from '../reference.ts';
-import { literal, type World } from '../world.ts';
+import { MAX_PAD, literal, type World } from '../world.ts';
 import { onTable, pickSpan, pickTable, pickTime } from './event.ts';
 
 /** Its square overflows a BIGINT. */
 const HUGE = 4_000_000_000;
+const BURST_BYTES = 8000;
+/** The printable characters after the single quote. */
+const FIRST_CHARACTER = 40;
+const CHARACTERS = 87;
 /** By the database's option `update`. */
 const DUPLICATES = ['ignore', 'overwrite', 'merge'] as const;
 const DUPLICATES_OF_VERB = {
@@ -47,8 +51,48 @@ export async function insert(
   store(world, table, verb, rows);
 }
 
+/** Rows of one table that lie seconds apart, and whose padding has some bytes together. */
+export interface Burst {
+  readonly table: Table;
+  readonly rows: readonly (readonly [ts: number, v: number, pad: string])[];
+}
+
+/** Some rows take several times as much as others. */
+export function burstOf(table: Table, from: number, bytes: number, dice: Dice): Burst {
+  const rows: [number, number, string][] = [];
+  const most = Math.min(MAX_PAD, Math.ceil(bytes / 4));
+  for (let left = bytes, ts = from; left > 0; ts += 1000 * (1 + dice.below(5))) {
+    const length = dice.oneIn(3) ? dice.below(100) : most - dice.below(most / 2);
+    rows.push([ts, dice.below(100), randomText(length, dice)]);
+    left -= length;
+  }
+  return { table, rows };
+}
+
+/** Compression saves at most a fifth of it. */
+export function randomText(length: number, dice: Dice): string {
+  const codes = Array.from({ length }, () => FIRST_CHARACTER + dice.below(CHARACTERS));
+  return String.fromCodePoint(...codes).replaceAll('\\', '!');
+}
+
+/** Writes bursts with one statement. */
+export async function send(world: World, bursts: readonly Burst[]): Promise<void> {
+  const parts = bursts.map(({ table, rows }) => {
+    const values = rows.map(([ts, v, pad]) => `(${literal(ts)}, ${v}, '${pad}')`);
+    return `${table.name} (ts, v, pad) values ${values.join(' ')}`;
+  });
+  await world.run(`insert into ${parts.join(' ')}`);
+  for (const { table, rows } of bursts) {
+    const sent = rows.map(([ts, v]): Sent => [ts, v]);
+    store(world, table, 'insert', sent);
+  }
+}
+
 export const WRITES = {
   insert: onTable(8, insert),
+  insertBurst: onTable(3, (world, table, dice) =>
+    send(world, [burstOf(table, pickTime(world, dice), 1 + dice.below(BURST_BYTES), dice)]),
+  ),
   insertOrIgnore: onTable(2, (...choice) => insert(...choice, 'insert or ignore')),
   insertOrReplace: onTable(4, (...choice) => insert(...choice, 'insert or replace')),
   insertHuge: onTable(1, async (world, table, dice) => {

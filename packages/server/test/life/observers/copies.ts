@@ -2,22 +2,26 @@
 import { ErrorCode } from '@tdnode/common';
 import { expect } from 'vitest';
 import { HttpStream } from '../../../../http/test/http-stream.ts';
-import { pipeToken, targets } from '../../../../pipes/test/pipe-harness.ts';
-import { expectContents, expectRows } from '../contents.ts';
+import { expectContents, expectRows, inMs } from '../contents.ts';
+import { createPipe, verdictOf } from '../pipes.ts';
 import { lineOf, rowsOf, type Table } from '../reference.ts';
 import { literal, type World } from '../world.ts';
 import type { Observer } from './observer.ts';
 
-/** Creates a pipe to a new database of the same cluster. */
-async function createPipe(world: World, name: string, clauses: string): Promise<void> {
-  if ((await world.read('show pipes')).length === 0) {
-    const target = targets(
-      `self ${world.cluster.first.rest} token=${await pipeToken(world.requests.dnode)}`,
-    );
-    world.configure(target);
+async function copyTo(world: World, name: string, clauses: string): Promise<void> {
+  await world.createLike(name);
+  await createPipe(world, name, clauses);
+}
+
+/** Restores `d` under another name, and compares that copy. */
+async function expectRestored(world: World, clause: string): Promise<void> {
+  await world.read(`restore database d as restored${clause}`);
+  try {
+    await expectContents(world, 'restored.m', world.reference.visible);
+  } finally {
+    await world.read('drop database restored');
+    await world.read('purge database restored');
   }
-  await world.run(`create database ${name}`);
-  await world.run(`create pipe ${name} from stable d.m to self.${name}${clauses}`);
 }
 
 /** Follows the rule `restoredSourcesNeedRepair`: does what the status says. */
@@ -34,7 +38,7 @@ export const COPIES = {
     lags: true,
     async open(world, name) {
       const { reference } = world;
-      await createPipe(world, name, ' with deletes');
+      await copyTo(world, name, ' with deletes');
       return async () => {
         await repairIfAsked(world, name);
         await expectContents(
@@ -58,7 +62,18 @@ export const COPIES = {
           (other) => other.state !== 'live' && other.predecessor === table,
         ),
       ];
-      await createPipe(world, name, '');
+      let acceptedCut = -Infinity;
+      /** Follows the rule `copiesSayWhatTheyLack`, for the rows that the source's `max_size` has removed. */
+      const expectCutRows = async (lines: ReadonlySet<string>): Promise<void> => {
+        const from = Math.max(acceptedCut, reference.expiredBefore);
+        const cutRows = rowsOf(reference.live).filter(({ ts }) => ts >= from && ts < reference.cut);
+        if (cutRows.every(({ table, ts, v }) => lines.has([table.site, ts, v].join()))) return;
+        expect(world.feedLosses, 'the outages that explain missing rows').toBeGreaterThan(0);
+        expect(await verdictOf(world, name), 'the check of a copy with gaps').toContain('max_size');
+        acceptedCut = reference.cut;
+        await world.run(`repair pipe ${name}`);
+      };
+      await copyTo(world, name, '');
       return async () => {
         await repairIfAsked(world, name);
         for (const { table, ts, v } of rowsOf(reference.tables))
@@ -74,6 +89,7 @@ export const COPIES = {
         const unknown = found.filter((row) => !isKnown(row));
         const missing = wanted.filter((row) => !lines.has(row.join()));
         expectRows(unknown, missing);
+        await expectCutRows(lines);
       };
     },
   },
@@ -88,7 +104,7 @@ export const COPIES = {
       const parameters = { topic: 'readings', time: 'epoch' };
       let stream = await HttpStream.open(world.requests.dnode.rest, parameters);
       stream.close();
-      let fullDisksBefore = world.fullDisks;
+      let lossesBefore = world.feedLosses;
       /** Follows the rule `shortagesEndFeeds`. The server has said that rows were missed. */
       const startAnew = async (): Promise<void> => {
         world.note('the consumer has lost its position, and subscribes anew');
@@ -105,14 +121,14 @@ export const COPIES = {
         try {
           while (missing().length > 0) {
             const message = await stream.next();
-            if (message?.code === ErrorCode.WAL_SIZE_LIMIT && world.fullDisks > fullDisksBefore) {
+            if (message?.code === ErrorCode.WAL_SIZE_LIMIT && world.feedLosses > lossesBefore) {
               await startAnew();
               break;
             }
             expect(message?.type, `lacks ${missing().join(' ')}: ${message?.desc}`).toBe('rows');
-            for (const row of message!.data!) received.add(row.join());
+            for (const [ts, v] of message!.data!) received.add([inMs(Number(ts)), v].join());
           }
-          fullDisksBefore = world.fullDisks;
+          lossesBefore = world.feedLosses;
         } finally {
           stream.close();
         }
@@ -123,10 +139,14 @@ export const COPIES = {
     lags: false,
     open: (world) => async () => {
       await world.read('backup database d');
-      await world.read('restore database d as restored');
-      await expectContents(world, 'restored.m', world.reference.visible);
-      await world.read('drop database restored');
-      await world.read('purge database restored');
+      await expectRestored(world, '');
+    },
+  },
+  archivedWal: {
+    lags: true,
+    async open(world) {
+      await world.run('backup database d');
+      return () => expectRestored(world, " until 'latest'");
     },
   },
 } satisfies Record<string, Observer>;

@@ -2,8 +2,9 @@
 import { expect } from 'vitest';
 import { expectContents, expectRows } from '../contents.ts';
 import { SITES } from '../events/event.ts';
+import { sizeOf } from '../events/sizes.ts';
 import { LOAD_DB } from '../load.ts';
-import { rowsOf } from '../reference.ts';
+import { ROW_STEP, rowsOf } from '../reference.ts';
 import { intervals, sum } from '../windows.ts';
 import { PASSWORD } from '../requests.ts';
 import type { Observer } from './observer.ts';
@@ -32,7 +33,7 @@ export const QUERIES = {
       const wanted = Array.from(latest, ([name, { ts, v }]) => [name, ts, v]);
       const found = await world.read('select tbname, last_row(ts), last(v) from m group by tbname');
       expectRows(
-        found.filter(([, ts]) => ts !== null),
+        found.filter(([, ts]) => ts !== null && Number(ts) >= world.reference.cut),
         wanted,
       );
     },
@@ -65,7 +66,16 @@ export const QUERIES = {
     },
   },
   load: { lags: false, open: (world) => () => world.load.check() },
-  sizeLimit: { lags: true, open: (world) => () => world.capped.check(world) },
+  /** No cut has come that the reference does not know of. */
+  sizeLimit: {
+    lags: false,
+    open: (world) => async () => {
+      const { kept_from: keptFrom } = await sizeOf(world, 'd');
+      // The cluster's clock runs on during a day, and the reference's does not.
+      const { expiredBefore, cut } = world.reference;
+      expect(keptFrom).toBeLessThanOrEqual(Math.max(expiredBefore + ROW_STEP, cut));
+    },
+  },
   /** No bytes are negative, no work keeps a reservation, and only listed changes keep earlier rows. */
   diskAccounts: {
     lags: true,

@@ -112,7 +112,8 @@ export const STREAMS_BY_TABLE = {
     by: 'tbname',
     ...SESSIONS,
     ...SUM,
-    isClosed: ({ to }, now) => to + GAP < now,
+    // A later row closes it too, which may be one from the future.
+    isClosed: ({ to }, now, all) => to + GAP < now || to < all.at(-1)!.ts,
   }),
   states: stream({
     by: 'tbname',
