@@ -2,7 +2,7 @@ export { Store } from './store/store.ts';
 export type { StoreView } from './store/store.ts';
 export type { CompactionScope } from './store/compaction-planner.ts';
 export type { SegmentSpace } from './usage/space-meter.ts';
-export type { RowClass, RowSample } from './usage/oldest-rows.ts';
+export type { IsRemovable, RowSample } from './usage/oldest-rows.ts';
 export type { TableState, TableStates } from './usage/table-states.ts';
 export type { StoreOptions } from './store/options.ts';
 export type { EarlierRows } from './store/earlier-rows.ts';

@@ -16,6 +16,11 @@ export interface FileEnvironment {
   readonly nameOf?: (entry: SegmentEntry) => string;
 }
 
+/** A set of files that is retained until this is disposed of. */
+export interface PinnedFiles extends Disposable {
+  readonly files: FileSet;
+}
+
 /** A file's index is dropped from memory once it has been unused for one to two times this long. */
 const INDEX_IDLE_MS = 60_000;
 

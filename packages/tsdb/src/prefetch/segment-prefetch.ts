@@ -16,7 +16,7 @@ const NEAR_BYTES = 2 << 20;
 /** The most pages of a round that are loaded by themselves. */
 const ROUND_PAGES = 16;
 /** `BlockFetcher` may read this far beyond a small block. */
-const FETCHED_AHEAD_BYTES = 64 << 10;
+export const FETCHED_AHEAD_BYTES = 64 << 10;
 
 /**
  * The generators yield only to wait for the disk. Outside of `BackgroundSteps` it does nothing. It

@@ -323,7 +323,7 @@ export class StoredBlock {
   /** Reads only the NULLs of a string column into `scratch`; all strings are empty. */
   readNulls(column: number, scratch: ColumnScratch): Vector {
     const { rows } = this;
-    const nullCount = this.#nullCount(column);
+    const nullCount = this.nullCount(column);
     if (nullCount === 0 || nullCount === rows) return emptyStrings(rows, nullCount > 0, scratch);
     return this.#decode(column, 0, 0, scratch);
   }
@@ -334,7 +334,7 @@ export class StoredBlock {
    */
   testColumn(column: number, range: ValueRange, bits: Int32Array): boolean {
     const { source, at } = this.#locate(column);
-    const shape = { type: this.#type(column), rows: this.rows, nullCount: this.#nullCount(column) };
+    const shape = { type: this.#type(column), rows: this.rows, nullCount: this.nullCount(column) };
     return testColumn(source, at, shape, range, bits);
   }
 
@@ -390,7 +390,7 @@ export class StoredBlock {
     const runs = this.isShared ? this.#runLengths() : undefined;
     const { source, at } = this.#locate(column);
     const type = column === TIMES ? timesType(this.tsFirst, this.tsLast) : this.#type(column);
-    const nullCount = this.#nullCount(column);
+    const nullCount = this.nullCount(column);
     try {
       return decodeColumn(
         source,
@@ -446,7 +446,8 @@ export class StoredBlock {
     return this.layout.types[column]! as SqlType;
   }
 
-  #nullCount(column: number): number {
+  /** The NULLs of a column, from the index. */
+  nullCount(column: number): number {
     return column === TIMES ? 0 : this.page.source.words[this.#recordAt(column) >> 2]!;
   }
 

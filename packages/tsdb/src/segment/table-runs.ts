@@ -148,6 +148,16 @@ export function* runsOfPage(page: IndexPage): Generator<StoredRun, void> {
   for (let run = 0; run < page.entry.runs; run++) yield runAt(page, run);
 }
 
+/** The runs of one block, ascending by table. */
+export function* runsOfBlock(block: StoredBlock): Generator<StoredRun, void> {
+  const { byBlock, blockStart, tid, begin, rows, tsFirst, tsLast } = block.page.runs;
+  for (let at = blockStart[block.number]!; at < blockStart[block.number + 1]!; at++) {
+    const run = byBlock[at]!;
+    const times = { tsFirst: tsFirst[run]!, tsLast: tsLast[run]! };
+    yield { tid: tid[run]!, block, begin: begin[run]!, rows: rows[run]!, ...times };
+  }
+}
+
 /** Decodes these columns of a block, for its runs to be written to another file. */
 export function rowSourceOf(block: StoredBlock, columns: readonly ColumnKind[]): RowSource {
   block.expectColumns(columns.length);

@@ -15,7 +15,7 @@ import { footerLoads } from '../prefetch/index-loads.ts';
 import { readFooter } from '../segment/footer.ts';
 import type { SpaceMeter } from '../usage/space-meter.ts';
 import type { Job } from './background.ts';
-import { compactionJob, type JobContext } from './jobs.ts';
+import { compactionJob, pruningJob, type JobContext } from './jobs.ts';
 import { RECHECK_MS, type RewriteRoom } from './rewrite-room.ts';
 
 /** The number of footers to read per step. */
@@ -30,7 +30,7 @@ const BEHIND_FILES = 18;
 /** A file with this share of garbage is rewritten without a request. */
 const GARBAGE_SHARE = 0.1;
 
-/** The files to rewrite on request: `all`, or those with `garbage`, which is deleted or purged data. */
+/** The files to rewrite on request: `all`, or those with `garbage`, which is deleted, purged or replaced data. */
 export type CompactionScope = 'all' | 'garbage';
 
 /** The parts of the store that the planner uses. Getters reflect its current state. */
@@ -201,14 +201,18 @@ export class CompactionPlanner {
   }
 
   #jobFor(entries: readonly SegmentEntry[]): Job {
-    const { context, healer } = this.#host;
+    const { context, healer, meter } = this.#host;
     const seqs = new Set(entries.map(({ seq }) => seq));
     const sources = context.files.files.filter((file) => seqs.has(file.entry.seq));
-    return compactionJob(context, sources, (error) => {
+    const onCorruption = (error: CorruptionError): void => {
       this.#uncompactable.add(entries[0]!.partition);
       this.#planned = undefined;
       healer.reportCorruption(error);
-    });
+    };
+    const [first] = sources;
+    if (sources.length > 1 || !meter.hasReplaced(first!.entry))
+      return compactionJob(context, sources, onCorruption);
+    return pruningJob(context, first!, meter.hidersOf(first!, context.files), onCorruption);
   }
 
   get #current(): Planned {
@@ -229,15 +233,24 @@ export class CompactionPlanner {
     // is cleaned alone, which needs no decoding of long runs.
     const awaitsMerge = (file: SegmentEntry): boolean =>
       inMerges.has(file) || hasShortRuns([file], context.sizes);
+    const isRequested = (file: SegmentEntry): boolean => file.seq < this.#requestedBelow.all;
+    // A merge would keep the values that files outside of it have replaced, so such a file is pruned alone.
     const together = planRewrites(
       mergeable,
       (file) =>
-        file.seq < this.#requestedBelow.all || (this.#isWorthCleaning(file) && awaitsMerge(file)),
+        !meter.hasReplaced(file) &&
+        (isRequested(file) || (this.#isWorthCleaning(file) && awaitsMerge(file))),
+    );
+    const pruned = new Set(
+      mergeable.filter((file) => isRequested(file) && meter.hasReplaced(file)),
     );
     const taken = new Set(together.flat());
     const alone = this.#compactable()
       .filter((file) => !taken.has(file))
-      .filter((file) => this.#isWorthCleaning(file) || context.files.tombstones.affects(file));
+      .filter(
+        (file) =>
+          pruned.has(file) || this.#isWorthCleaning(file) || context.files.tombstones.affects(file),
+      );
     const freed = (files: readonly SegmentEntry[]): number =>
       files.reduce((sum, file) => sum + meter.garbageOf(file), 0);
     const rewrites = [...together, ...alone.map((file) => [file])];

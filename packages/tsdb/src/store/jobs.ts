@@ -15,6 +15,8 @@ import type { SegmentFile } from '../manifest/segment-file.ts';
 import { neededTombstones } from '../manifest/tombstones.ts';
 import type { MemTable } from '../memtable/memtable.ts';
 import type { PartitionSpan } from '../partition.ts';
+import type { Hiders } from '../replaced/needed-values.ts';
+import { runPruning } from '../replaced/prune.ts';
 import { firstPageOf } from '../segment/segment-reader.ts';
 import type { SegmentFormats } from '../segment/segment-types.ts';
 import type { BlockSizes } from '../segment/segment-writer.ts';
@@ -115,12 +117,9 @@ export function compactionJob(
 ): Job {
   const { duplicates, scratches } = context;
   const { tombstones } = context.files;
-  const removed = sources.map((file) => file.entry.seq);
-  const seq = context.allocateSeqs(1);
-  const isOmitted = context.dropped.snapshot();
   const input = {
     files: sources,
-    seq,
+    seq: context.allocateSeqs(1),
     columnsOf,
     duplicates,
     scratches,
@@ -130,15 +129,43 @@ export function compactionJob(
   return {
     kind: 'compaction',
     run: (output) => runCompaction(input, output),
-    edit: (added) => ({
-      droppedTids: droppedLeft(context, new Set(removed), (tid) => !isOmitted(tid)),
-      tombstones: tombstonesLeft(context, removed, added),
-      nextSeq: context.nextSeq,
-      removed,
-      added,
-    }),
+    edit: replacing(context, sources),
     onCorruption,
   };
+}
+
+/** Rewrites one file like a compaction, and also omits the values that its winners have replaced. */
+export function pruningJob(
+  context: JobContext,
+  file: SegmentFile,
+  hiders: Hiders,
+  onCorruption: (error: CorruptionError) => void,
+): Job {
+  const input = {
+    ...hiders,
+    file,
+    seq: context.allocateSeqs(1),
+    columnsOf: (tid: number) => survivingColumns(context, tid),
+  };
+  return {
+    kind: 'compaction',
+    run: (output) => runPruning(input, output),
+    edit: replacing(context, [file]),
+    onCorruption,
+  };
+}
+
+/** The edit of a job that begins now, and whose output takes the place of these files. */
+function replacing(context: JobContext, sources: readonly InputFile[]): Job['edit'] {
+  const removed = sources.map((file) => file.entry.seq);
+  const isOmitted = context.dropped.snapshot();
+  return (added) => ({
+    droppedTids: droppedLeft(context, new Set(removed), (tid) => !isOmitted(tid)),
+    tombstones: tombstonesLeft(context, removed, added),
+    nextSeq: context.nextSeq,
+    removed,
+    added,
+  });
 }
 
 /**

@@ -21,7 +21,7 @@ import type { OutputOptions } from '../flush/output.ts';
 import { StoreHealer } from '../heal/store-healer.ts';
 import { LatestValues } from '../latest/latest-values.ts';
 import { NO_ROW, findNewestRow, type NewestRow } from '../latest/newest-row.ts';
-import { FileSet, type FileEnvironment } from '../manifest/file-set.ts';
+import { FileSet, type FileEnvironment, type PinnedFiles } from '../manifest/file-set.ts';
 import { ManifestInstaller } from '../manifest/installer.ts';
 import {
   EMPTY_MANIFEST,
@@ -55,7 +55,7 @@ import { hasSorted } from '../segment/segment-format.ts';
 import type { SegmentFormat, SegmentFormats } from '../segment/segment-types.ts';
 import { blockRowsFor, blockSizes } from '../segment/segment-writer.ts';
 import type { UsageByOwner } from '../usage/file-usage.ts';
-import { OldestRowsFinder, type RowClass, type RowSample } from '../usage/oldest-rows.ts';
+import { OldestRows } from '../usage/oldest-rows.ts';
 import { SpaceMeter, type SegmentSpace } from '../usage/space-meter.ts';
 import type { TableStates } from '../usage/table-states.ts';
 import { UsageMeter } from '../usage/usage-meter.ts';
@@ -125,6 +125,7 @@ export interface StoreView {
 export class Store {
   readonly healer: StoreHealer;
   readonly newest: NewestTimes;
+  readonly oldest: OldestRows;
   readonly cache: PageCache;
   readonly #options: StoreOptions;
   readonly #fileEnvironment: FileEnvironment;
@@ -132,7 +133,6 @@ export class Store {
   readonly #background: Background;
   readonly #planner: JobPlanner;
   readonly #usage = new UsageMeter();
-  readonly #oldestRows = new OldestRowsFinder();
   readonly #meter: SpaceMeter;
   readonly #room: RewriteRoom;
   /** See `SegmentSpace.replacedBytes`. */
@@ -206,6 +206,11 @@ export class Store {
     // The rows of a hole may come back at any time.
     this.newest = new NewestTimes(this.healer.holes.length > 0 ? Infinity : this.#newestInFiles);
     this.#meter = this.#newMeter();
+    this.oldest = new OldestRows({
+      meter: this.#meter,
+      comp: () => this.#comp,
+      pinFiles: () => this.#pinFiles(),
+    });
     const account = (): DiskAccount => diskAccountOf(options.fs, options.dir);
     const sizeShare = (): number => this.#db.sizeShare ?? Infinity;
     this.#room = new RewriteRoom({ ...options, meter: this.#meter, account, sizeShare });
@@ -794,27 +799,14 @@ export class Store {
     }
   }
 
-  /**
-   * See `OldestRowsFinder.find`. Returns undefined if the samples might disagree with `space`,
-   * which lags behind removals of rows. The files are pinned until the generator ends.
-   */
-  *oldestRows(
-    bytes: number,
-    classOf: (tid: number) => RowClass,
-  ): Generator<void, RowSample[] | undefined> {
-    const files = this.#files;
-    files.retain();
-    try {
-      const samples = yield* this.#oldestRows.find(files, bytes, classOf);
-      const isSettled = [files, this.#files].every(
-        (one) =>
-          one.manifest.deleteVersion === files.manifest.deleteVersion &&
-          one.files.length === one.allFiles.length,
-      );
-      return isSettled && this.#meter.isMeasured ? samples : undefined;
-    } finally {
-      this.#releaseFiles(files);
-    }
+  /** See `SpaceMeter.requestRowBytes`. `runSlice` does the work. */
+  requestRowBytes(): () => number | undefined {
+    return this.#meter.requestRowBytes();
+  }
+
+  /** Whether rows were deleted that `space` still counts, because the deletes are not flushed. */
+  get hasUnflushedDeletes(): boolean {
+    return this.#memtables().some(({ tombstones }) => tombstones.count > 0);
   }
 
   stats(): StoreStats {
@@ -916,6 +908,10 @@ export class Store {
       logger: this.#options.logger,
       inBackground: this.inBackground,
       files: () => this.#files,
+      pinFiles: () => this.#pinFiles(),
+      isLimited: () => this.#db.sizeShare !== undefined,
+      policy: () => this.#duplicates,
+      comp: () => this.#comp,
       columnsOf: (tid) => survivingColumns(context, tid),
       onCorruption: (error) => this.healer.reportCorruption(error),
       onMeasured: () => this.#planner.compactions.filesChanged(),
@@ -1021,6 +1017,12 @@ export class Store {
   #release({ files, memtables }: CursorSources): void {
     for (const { holds } of memtables) holds.release();
     this.#releaseFiles(files);
+  }
+
+  #pinFiles(): PinnedFiles {
+    const files = this.#files;
+    files.retain();
+    return { files, [Symbol.dispose]: () => this.#releaseFiles(files) };
   }
 
   #releaseFiles(files: FileSet): void {

@@ -1,12 +1,14 @@
 /**
  * Divides the bytes of a segment file by purpose. Garbage is what a compaction would omit: purged
- * tables and columns, and the rows under flushed tombstones.
+ * tables and columns, and the rows under flushed tombstones. Under a size limit, the values that
+ * other files have replaced are garbage too.
  */
 import type { Column } from '@tdnode/common';
 import type { SegmentEntry, TimeRange } from '../manifest/manifest.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import type { FlushedTombstones } from '../manifest/tombstones.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
+import type { BlockShares, FileShares } from './block-shares.ts';
 import { walkFile, type FileVisitor, type TableSpan } from './file-usage.ts';
 import type { TableOwners } from './table-owners.ts';
 import type { TableState, TableStates } from './table-states.ts';
@@ -59,6 +61,11 @@ export function spaceOwnerOf({ states, tombstones, columnsOf }: SpaceRules, tid:
   return purpose === 'live' ? keepDays : Owner[purpose] - droppedUid;
 }
 
+/** Whether the tables of an owner may differ in their purposes. */
+export function isMixedOwner(owner: number): boolean {
+  return owner === Owner.mixed;
+}
+
 /** The space of a file in which nothing is known to be dropped or deleted. */
 export function servedSpace({ info }: SegmentEntry, keepDays: number): FileSpace {
   const all = { bytes: info.sizeBytes, from: info.tsFirst, to: info.tsLast };
@@ -99,16 +106,28 @@ export function dropsOf(spaces: readonly FileSpace[], states: TableStates): Map<
   return drops;
 }
 
+/** What is known of a file beforehand. */
+export interface SpaceAids {
+  readonly owners: TableOwners | undefined;
+  readonly shares: FileShares | undefined;
+}
+
+/** Whether a table's rows are neither purged, dropped nor moved. */
+export function isLiveTable({ states, columnsOf }: SpaceRules, tid: number): boolean {
+  return columnsOf(tid) !== undefined && states.of(tid).purpose === 'live';
+}
+
 /**
  * Measures a file from its index. With `owners`, pages of one purpose are not read, so purged
- * columns may be missed. Throws CorruptionError.
+ * columns may be missed. Without `shares`, a block's bytes are divided by its rows and their times.
+ * Throws CorruptionError.
  */
 export function* measureSpace(
   file: SegmentFile,
   rules: SpaceRules,
-  owners: TableOwners | undefined,
+  { owners, shares }: SpaceAids,
 ): Generator<void, FileSpace> {
-  const counter = new SpaceCounter(file.entry, rules, owners);
+  const counter = new SpaceCounter(file.entry, rules, { owners, shares });
   yield* walkFile(file, counter);
   return counter.finish();
 }
@@ -117,21 +136,24 @@ class SpaceCounter implements FileVisitor {
   readonly #entry: SegmentEntry;
   readonly #rules: SpaceRules;
   readonly #owners: TableOwners | undefined;
+  readonly #shares: FileShares | undefined;
   readonly #bytes = { all: 0, garbage: 0, dropped: 0, moved: 0 };
   readonly #drops = new Map<number, number>();
   #hasDroppedColumns = false;
   readonly #served = new Map<number, { bytes: number; from: number; to: number }>();
 
-  constructor(entry: SegmentEntry, rules: SpaceRules, owners: TableOwners | undefined) {
+  constructor(entry: SegmentEntry, rules: SpaceRules, { owners, shares }: SpaceAids) {
     this.#entry = entry;
     this.#rules = rules;
     this.#owners = owners;
+    this.#shares = shares;
   }
 
   addWhole({ tidFirst, tidLast, tsFirst, tsLast }: TableSpan, bytes: number): boolean {
+    if ((this.#shares?.size ?? 0) > 0) return false;
     if (this.#owners?.isUniform(tidFirst, tidLast) !== true) return false;
     const owner = this.#owners.ownerOf(tidFirst);
-    if (owner === Owner.mixed) return false;
+    if (isMixedOwner(owner)) return false;
     this.#bytes.all += bytes;
     if (owner === Owner.purged) this.#bytes.garbage += bytes;
     else this.#addStored(this.#rules.states.of(tidFirst), bytes, tsFirst, tsLast);
@@ -140,10 +162,16 @@ class SpaceCounter implements FileVisitor {
 
   addBlock(block: StoredBlock, own: Iterable<number>, bytesPerRow: number): void {
     const { runs } = block.page;
+    const weighed = this.#shares?.get(block.offset);
+    const blockBytes = block.rows * bytesPerRow;
+    this.#bytes.all += blockBytes * (weighed?.unneeded ?? 0);
+    this.#bytes.garbage += blockBytes * (weighed?.unneeded ?? 0);
     let shares: ColumnShares | undefined;
     for (const run of own) {
       const tid = runs.tid[run]!;
-      const bytes = runs.rows[run]! * bytesPerRow;
+      const rowBytes =
+        weighed === undefined ? bytesPerRow : blockBytes * this.#rowShare(block, weighed, tid);
+      const bytes = runs.rows[run]! * rowBytes;
       this.#bytes.all += bytes;
       const columns = this.#rules.columnsOf(tid);
       if (columns === undefined) {
@@ -153,7 +181,7 @@ class SpaceCounter implements FileVisitor {
       const state = this.#rules.states.of(tid);
       if (shares?.columns !== columns) shares = columnShares(block, columns, state);
       this.#hasDroppedColumns ||= shares.purged + shares.kept > 0;
-      const visible = this.#visibleRows(block, run) * bytesPerRow;
+      const visible = this.#shares === undefined ? this.#visibleRows(block, run) * rowBytes : bytes;
       this.#bytes.garbage += bytes - visible + visible * shares.purged;
       // The kept columns of a dropped or moved table go with it.
       const kept = state.purpose === 'live' ? shares.kept : 0;
@@ -179,6 +207,12 @@ class SpaceCounter implements FileVisitor {
       hasDroppedColumns: this.#hasDroppedColumns,
       served: this.#served,
     };
+  }
+
+  /** The share of a weighed block that each row of a table has, without the unneeded values. */
+  #rowShare({ rows }: StoredBlock, { live, unneeded, liveRows }: BlockShares, tid: number): number {
+    if (isLiveTable(this.#rules, tid)) return live / Math.max(1, liveRows);
+    return (1 - live - unneeded) / Math.max(1, rows - liveRows);
   }
 
   /** Assumes even intervals. A tombstone within the run counts as at least one row. */

@@ -1,11 +1,19 @@
 import { CorruptionError, isSystemError, type Clock, type Logger } from '@tdnode/common';
-import type { FileSet } from '../manifest/file-set.ts';
+import type { DuplicatePolicy } from '../cursor/duplicates.ts';
+import type { FileSet, PinnedFiles } from '../manifest/file-set.ts';
 import type { SegmentEntry } from '../manifest/manifest.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import type { BackgroundSteps, InBackground } from '../prefetch/background-steps.ts';
+import type { Hiders } from '../replaced/needed-values.ts';
+import { Rivals } from '../replaced/rivals.ts';
+import type { Compression } from '../segment/segment-types.ts';
+import { BlockScale } from './block-scale.ts';
+import { weighBlocks, type FileShares, type Weighing } from './block-shares.ts';
 import {
   dropsOf,
   expiredBytesOf,
+  isLiveTable,
+  isMixedOwner,
   measureSpace,
   servedSpace,
   spaceOwnerOf,
@@ -34,7 +42,7 @@ export interface SegmentSpace {
   readonly movedBytes: number;
   /** Rows that are older than `keep` and not removed yet. */
   readonly expiredBytes: number;
-  /** What was deleted or purged, and waits for a compaction. */
+  /** What was deleted, purged or, under a size limit, replaced, and waits for a compaction. */
   readonly garbageBytes: number;
   /** Files that have left the manifest, but that a query, pin or snapshot still holds. */
   readonly replacedBytes: number;
@@ -52,6 +60,11 @@ export interface MeterHost extends Pick<SpaceRules, 'columnsOf'> {
   readonly logger: Logger;
   readonly inBackground: InBackground;
   files(): FileSet;
+  pinFiles(): PinnedFiles;
+  /** Whether the database has a size limit. Blocks are then weighed, and replaced values found. */
+  isLimited(): boolean;
+  policy(): DuplicatePolicy;
+  comp(): Compression;
   onCorruption(error: CorruptionError): void;
   /** Called after a pass that has measured a file. */
   onMeasured(): void;
@@ -69,6 +82,30 @@ interface Measurement {
   readonly basis: Basis;
   /** The manifest's `deleteVersion`, or undefined if no tombstone affects the file. */
   readonly deleteVersion: number | undefined;
+  /** The numbers of the files that have replaced some of its rows, as one string. */
+  readonly winners: string;
+  /** Only under a size limit. */
+  readonly shares: FileShares | undefined;
+}
+
+/** The files of one pass, and what their measurements share. */
+interface Pass {
+  readonly files: FileSet;
+  readonly rules: SpaceRules;
+  readonly basis: Basis;
+  /** See `TableStates.uniformFrom`. */
+  readonly uniformFrom: number;
+  /** Only under a size limit. */
+  readonly scale: BlockScale | undefined;
+  /** Set by the first measurement that needs them. */
+  owners: TableOwners | undefined;
+}
+
+/** What a pass has seen. `at` is monotonic. */
+interface PassResult {
+  readonly files: FileSet;
+  readonly basis: Basis;
+  readonly at: number;
 }
 
 /**
@@ -88,8 +125,9 @@ export class SpaceMeter {
   #inspectedBelow = 0;
   #pass: BackgroundSteps<void, void> | undefined;
   #workedMs = 0;
-  /** What the last complete pass saw. Times are monotonic. */
-  #last: { readonly files: FileSet; readonly basis: Basis; readonly at: number } | undefined;
+  /** The last complete pass. */
+  #last: PassResult | undefined;
+  readonly #rivals = new Rivals();
   #restUntil = -Infinity;
   #totals: { readonly files: FileSet; readonly space: ManifestSpace } | undefined;
 
@@ -131,6 +169,40 @@ export class SpaceMeter {
     return this.#measured.get(seq)?.space.garbageBytes ?? 0;
   }
 
+  /** Whether other files have replaced some of its values. Only pruning frees those. */
+  hasReplaced({ seq }: SegmentEntry): boolean {
+    const shares = this.#measured.get(seq)?.shares;
+    return shares?.values().some(({ hasReplaced }) => hasReplaced) === true;
+  }
+
+  /** What hides rows of a file in a set, as far as the passes have found it. */
+  hidersOf(file: SegmentFile, files: FileSet): Hiders {
+    const policy = this.#host.policy();
+    const winners = this.#host.isLimited() ? this.#rivals.winnersOver(file, files, policy) : [];
+    return { tombstones: files.tombstones, winners, policy };
+  }
+
+  /**
+   * Returns a function that gives the bytes of the live and expired rows, once a pass has seen all
+   * that has happened up to now. Unlike `totals`, that counts no file before it is measured, and so
+   * is never too high.
+   */
+  requestRowBytes(): () => number | undefined {
+    const { flushedVersion } = this.#host.files().manifest;
+    const { revision, drops } = this.#basis;
+    return () => {
+      const last = this.#last;
+      const hasSeenTables =
+        last !== undefined && last.basis.revision >= revision && last.basis.drops >= drops;
+      if (hasSeenTables && last.files.manifest.flushedVersion >= flushedVersion) {
+        const { liveBytes, expiredBytes } = this.#addUp(last.files.files, last.files);
+        return liveBytes + expiredBytes;
+      }
+      this.#restUntil = -Infinity;
+      return undefined;
+    };
+  }
+
   /** Whether a pass is running or due. */
   get isBusy(): boolean {
     if (this.#pass !== undefined) return true;
@@ -156,7 +228,8 @@ export class SpaceMeter {
   /** A file counts as live until it is measured. */
   get totals(): ManifestSpace {
     const files = this.#host.files();
-    if (this.#totals?.files !== files) this.#totals = { files, space: this.#addUp(files) };
+    if (this.#totals?.files !== files)
+      this.#totals = { files, space: this.#addUp(files.allFiles, files) };
     return this.#totals.space;
   }
 
@@ -193,47 +266,72 @@ export class SpaceMeter {
   }
 
   *#measureAll(): Generator<void, void> {
-    const files = this.#host.files();
-    const { tombstones, manifest } = files;
-    const rules = { states: this.states, tombstones, columnsOf: this.#host.columnsOf };
-    const basis = this.#basis;
-    const uniformFrom = this.states.uniformFrom();
+    const host = this.#host;
+    // Only weighing needs the files retained. Otherwise a pass keeps no replaced file on the disk.
+    using pin = host.isLimited() ? host.pinFiles() : undefined;
+    const files = host.files();
+    const pass: Pass = {
+      files,
+      rules: { states: this.states, tombstones: files.tombstones, columnsOf: host.columnsOf },
+      basis: this.#basis,
+      uniformFrom: this.states.uniformFrom(),
+      scale: pin && new BlockScale(host.comp()),
+      owners: undefined,
+    };
+    if (pin !== undefined) yield* this.#rivals.update(files, host.onCorruption);
     const measured = new Map<number, Measurement>();
-    let owners: TableOwners | undefined;
     let hasMeasured = false;
     for (const file of files.files) {
-      const { entry } = file;
-      const known = this.#measured.get(entry.seq);
-      const deleteVersion = tombstones.affects(entry) ? (manifest.deleteVersion ?? 0) : undefined;
-      if (known && isSame(known.basis, basis) && known.deleteVersion === deleteVersion) {
-        measured.set(entry.seq, known);
-        continue;
-      }
-      // A dropped column may have been purged since, which only its blocks show.
-      const readsAll = known?.space.hasDroppedColumns === true || this.awaitsInspection(entry);
-      const mayHaveGarbage = deleteVersion !== undefined || entry.seq < this.#droppedBelow;
-      if (!known && !readsAll && !mayHaveGarbage && entry.info.tsFirst >= uniformFrom) continue;
-      if (!readsAll)
-        owners ??= yield* TableOwners.of(files.files, (tid) => spaceOwnerOf(rules, tid));
-      const space = yield* this.#measure(file, rules, readsAll ? undefined : owners);
-      measured.set(entry.seq, { space, basis, deleteVersion });
-      hasMeasured = true;
+      const known = this.#measured.get(file.entry.seq);
+      const measurement = yield* this.#update(file, known, pass);
+      if (measurement !== undefined) measured.set(file.entry.seq, measurement);
+      hasMeasured ||= measurement !== known;
     }
     this.#measured = measured;
-    this.#last = { files, basis, at: this.#host.clock.monotonic() };
+    this.#last = { files, basis: pass.basis, at: host.clock.monotonic() };
     this.#totals = undefined;
-    if (hasMeasured) this.#host.onMeasured();
+    if (hasMeasured) host.onMeasured();
   }
 
-  /** A file that is corrupt, or is replaced meanwhile, counts as live. */
-  *#measure(
+  /** Returns `known` if that still holds, and undefined if the file has only live rows. */
+  *#update(
     file: SegmentFile,
-    rules: SpaceRules,
-    owners: TableOwners | undefined,
-  ): Generator<void, FileSpace> {
-    const steps: Generator<void, FileSpace | undefined> = measureSpace(file, rules, owners);
+    known: Measurement | undefined,
+    pass: Pass,
+  ): Generator<void, Measurement | undefined> {
+    const { files, rules, basis, scale } = pass;
+    const { entry } = file;
+    const isAffected = files.tombstones.affects(entry);
+    const deleteVersion = isAffected ? (files.manifest.deleteVersion ?? 0) : undefined;
+    const hiders = this.hidersOf(file, files);
+    const winners = hiders.winners.map((winner) => winner.entry.seq).join();
+    const hasSameHiders = known?.winners === winners && known.deleteVersion === deleteVersion;
+    if (hasSameHiders && isSame(known.basis, basis)) return known;
+    // A dropped column may have been purged since, which only its blocks show.
+    const readsAll = known?.space.hasDroppedColumns === true || this.awaitsInspection(entry);
+    const mayHaveGarbage = isAffected || winners !== '' || entry.seq < this.#droppedBelow;
+    if (!known && !readsAll && !mayHaveGarbage && entry.info.tsFirst >= pass.uniformFrom)
+      return undefined;
+    if (!readsAll)
+      pass.owners ??= yield* TableOwners.of(files.files, (tid) => spaceOwnerOf(rules, tid));
+    const weighing = scale && {
+      ...hiders,
+      scale,
+      isLive: (tid: number) => isLiveTable(rules, tid),
+      areAlike: (first: number, last: number) =>
+        pass.owners?.isUniform(first, last) === true && !isMixedOwner(pass.owners.ownerOf(first)),
+      known: hasSameHiders ? known.shares : undefined,
+    };
+    const steps = measureFile(file, rules, readsAll ? undefined : pass.owners, weighing);
+    return { ...(yield* this.#orLive(file, steps)), basis, deleteVersion, winners };
+  }
+
+  /** Runs the steps of a measurement. A file that is corrupt, or is replaced meanwhile, counts as live. */
+  *#orLive(
+    file: SegmentFile,
+    steps: Generator<void, FileFigures | undefined>,
+  ): Generator<void, FileFigures> {
     try {
-      // The file is not retained, so that measuring keeps no replaced file on the disk.
       while (!file.isReleased) {
         const step = steps.next();
         if (step.done === true) return step.value!;
@@ -245,14 +343,15 @@ export class SpaceMeter {
     } finally {
       steps.return(undefined);
     }
-    return servedSpace(file.entry, this.states.keepDays);
+    return { space: servedSpace(file.entry, this.states.keepDays), shares: undefined };
   }
 
-  #addUp(files: FileSet): ManifestSpace {
+  /** Adds up some files of a set. */
+  #addUp(some: readonly SegmentFile[], files: FileSet): ManifestSpace {
     const sum = { liveBytes: 0, droppedBytes: 0, movedBytes: 0, expiredBytes: 0, garbageBytes: 0 };
     const spaces: FileSpace[] = [];
     const visible = new Set(files.files);
-    for (const file of files.allFiles) {
+    for (const file of some) {
       const { entry } = file;
       const space =
         this.#measured.get(entry.seq)?.space ?? servedSpace(entry, this.states.keepDays);
@@ -271,6 +370,18 @@ export class SpaceMeter {
     }
     return { ...sum, droppedByUid: dropsOf(spaces, this.states) };
   }
+}
+
+type FileFigures = Pick<Measurement, 'space' | 'shares'>;
+
+function* measureFile(
+  file: SegmentFile,
+  rules: SpaceRules,
+  owners: TableOwners | undefined,
+  weighing: Weighing | undefined,
+): Generator<void, FileFigures> {
+  const shares = weighing && (yield* weighBlocks(file, weighing));
+  return { space: yield* measureSpace(file, rules, { owners, shares }), shares };
 }
 
 function isSame(a: Basis, b: Basis): boolean {
