@@ -14,7 +14,7 @@ import {
 import { dbByName } from '../catalog/databases.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { requireOwnPrefix } from '../pipes/own-prefix.ts';
-import { endOf } from '../pipes/pipe-end.ts';
+import { targetEndOf } from '../pipes/pipe-end.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { admitRequest } from './admit-request.ts';
@@ -99,7 +99,7 @@ function statusOf(context: Context, db: DbState, key: string): InflowStatus {
   const { run, progress } = db.feed.inflows.get(key) ?? NO_INFLOW;
   const { id, prefix } = inflowSenderOf(key);
   const hasOtherSender = inflowsOf(db).some((other) => other.id !== id && other.prefix === prefix);
-  return { target: endOf(context, db), run, progress, hasOtherSender };
+  return { target: targetEndOf(context, db), run, progress, hasOtherSender };
 }
 
 async function putInflow(

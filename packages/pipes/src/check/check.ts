@@ -8,7 +8,7 @@ import { digestSpans } from '../local/digest.ts';
 import type { Layout } from '../protocol/calls.ts';
 import { tableOfSpan } from '../protocol/tables.ts';
 import { changesOf, differencesOf, type Difference } from '../sender/differences.ts';
-import { withoutExpired } from '../sender/kept-rows.ts';
+import { describeTargetCut, withoutExpired } from '../sender/kept-rows.ts';
 import { pagesOf, type Page } from '../sender/pages.ts';
 import type { Pipe } from '../sender/pipe.ts';
 import { groupsOf, listTables } from '../sender/source-tables.ts';
@@ -24,7 +24,7 @@ import type { CatchUp } from './catch-up.ts';
 const EMPTY_SUPERTABLE_MS = 2500;
 
 /** From best to worst. */
-const VERDICTS = ['equal', 'superset', 'changing', 'differs'] as const;
+const VERDICTS = ['equal', 'superset', 'changing', 'lacking', 'differs'] as const;
 type Verdict = (typeof VERDICTS)[number];
 
 /** The outcome for a supertable or normal table. */
@@ -90,7 +90,8 @@ export class Check {
       await this.#checkGroup(group);
     for await (const listed of pipe.hasIds ? listTarget(pipe) : [])
       await this.#examine(listed.layout, () => this.#extraTableFindings(listed));
-    await pipe.refresh();
+    await pipe.readStatus();
+    this.#noteRemovedAtSource();
     if (!this.#catchUp.isStalled && pipe.notes.differences.length > 0)
       await pipe.note({ kind: 'checked', since: position.since });
     return [...this.#tallies.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -114,6 +115,31 @@ export class Check {
       for (const { batch } of page.spans) tally.rows += batch.rows;
       await this.#examine(layout, () => this.#rowFindings(withoutExpired(pipe, page)));
     }
+    if (isWorse('lacking', tally.verdict)) await this.#noteCutAtTarget(layout, tables, tally);
+  }
+
+  /** Looks for one row that the source has, and the target's `max_size` has removed or does not want. */
+  async #noteCutAtTarget(layout: Layout, tables: Group['tables'], tally: Tally): Promise<void> {
+    const pipe = this.#pipe;
+    const cut = pipe.cutAtTarget(layout.name);
+    if (cut === undefined) return;
+    for await (const page of pagesOf(pipe, tables, cut)) {
+      const differences = await differencesOf(page, pipe.target.digest);
+      const lacking = differences.find(({ missing }) => missing.length > 0);
+      await this.#options.rest?.();
+      if (lacking === undefined) continue;
+      const text = describeTargetCut(cut.beforeMs);
+      count(tally, { table: tableOfSpan(lacking.span), verdict: 'lacking', text, isFault: false });
+      return;
+    }
+  }
+
+  /** Rows that the source has removed unsent are at neither end, so no comparison finds them. */
+  #noteRemovedAtSource(): void {
+    const detail = this.#catchUp.backlog().removedRows;
+    if (detail === undefined) return;
+    for (const tally of this.#tallies.values())
+      if (isWorse('lacking', tally.verdict)) Object.assign(tally, { verdict: 'lacking', detail });
   }
 
   /** Counts what `find` returns. If that has a fault, it looks again after the pipe has had time to send more. */

@@ -6,7 +6,7 @@ import type { Group } from '@tdnode/coordinator';
 import { stopsRows, type Conflict, type Layout } from '../protocol/calls.ts';
 import { ALL_TIMES } from '../sender/backlog.ts';
 import { changedRowsOf, changesOf, differencesOf, type Difference } from '../sender/differences.ts';
-import { withoutExpired } from '../sender/kept-rows.ts';
+import { describeTargetCut, withoutExpired } from '../sender/kept-rows.ts';
 import { blockOf, pagesOf, spanAround, type Page } from '../sender/pages.ts';
 import type { DefineOptions } from '../sender/pipe.ts';
 import { droppedGroupsOf, fatesOf, groupsOf } from '../sender/source-tables.ts';
@@ -145,6 +145,9 @@ export class Copier {
     if (tables.length === 0) return;
     // Extra rows before the source's `keep` are the target's history, which no repair touches.
     const kept = state.pipe.kept(schema.name, handlesExtraRows(remedy) ? 'both' : 'target', range);
+    const cut = state.pipe.cutAtTarget(schema.name);
+    if (cut !== undefined && range.from <= cut.to)
+      state.run.noteError(describeTargetCut(cut.beforeMs));
     try {
       for await (const page of pagesOf(state.pipe, tables, kept)) {
         await this.#comparePage(page, remedy);

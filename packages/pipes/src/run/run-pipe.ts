@@ -8,7 +8,7 @@ import type { FeedLayout, FeedOffsets, PipeNotes } from '@tdnode/contracts';
 import type { TransferRun } from '@tdnode/streams';
 import { startOffsets, type DataService } from '@tdnode/coordinator';
 import { NO_TIMES } from '../sender/backlog.ts';
-import { outlastedLimit } from '../sender/kept-rows.ts';
+import { outlastedKeep } from '../sender/kept-rows.ts';
 import { Pipe } from '../sender/pipe.ts';
 import {
   FIRST_TABLE,
@@ -173,7 +173,7 @@ class PipeRun {
     if (mode === 'mirror') await dropExtraTables(state);
     // The user has said which end is right.
     progress.isBehind = false;
-    state.backlog.acceptLosses();
+    state.acceptLosses();
     await state.save();
     await pipe.note({ kind: 'repaired', version });
     await pipe.refresh();
@@ -189,11 +189,11 @@ class PipeRun {
     if (await isAbandoned(pipe, layout, progress.offsets)) await this.#distrustPast();
     if (restoredVgroups(layout, progress.offsets).length > 0) progress.isBehind = true;
     await pipe.refresh();
-    const limit = outlastedLimit(pipe, caughtUpAt);
-    if (limit !== undefined) {
-      const problem = `the outage has outlasted ${limit}, so rows may have expired before they were sent; repair pipe accepts the loss`;
-      state.mark({ table: { name: '' }, state: 'lost', problem });
-    }
+    const days = outlastedKeep(pipe, caughtUpAt);
+    if (days !== undefined)
+      state.markRemoved(
+        `the outage has outlasted keep ${days}, so rows may have expired before they were sent; repair pipe accepts the loss`,
+      );
     await this.#skipFeed(layout);
   }
 

@@ -2,9 +2,17 @@
 import type { FeedOffsets, SourceTable } from '@tdnode/contracts';
 import type { TransferRun } from '@tdnode/streams';
 import type { Conflict } from '../protocol/calls.ts';
-import { ALL_TIMES, Backlog, NO_TIMES, type BacklogEntry } from '../sender/backlog.ts';
+import {
+  ALL_TIMES,
+  Backlog,
+  NO_TIMES,
+  REMOVED_ROWS,
+  isWaiting,
+  type BacklogEntry,
+} from '../sender/backlog.ts';
 import type { Pipe } from '../sender/pipe.ts';
 import { encodeProgress, type Progress } from '../sender/progress.ts';
+import { ALL_SCHEMAS, UnsentRows } from './unsent-rows.ts';
 
 /** How often progress is saved, and vgroups and removals are looked for. */
 export const ROUND_MS = 900;
@@ -35,6 +43,7 @@ export class RunState {
   caughtUpAt: number;
   /** Why a part of the source cannot be read. */
   unavailable: string | undefined;
+  readonly #unsent: UnsentRows;
   #saved = { origins: '', problem: undefined as string | undefined };
   /** In monotonic ms. */
   readonly #dueAt = new Map<Task, number>();
@@ -45,17 +54,27 @@ export class RunState {
     this.progress = progress;
     this.backlog = new Backlog(progress.backlog, pipe);
     this.caughtUpAt = caughtUpAt;
+    this.#unsent = new UnsentRows(pipe);
+    if (this.#waiting.length === 0) this.#unsent.forget(progress.offsets);
   }
 
   /** Adds to the backlog. By default all rows of the table are concerned. */
   mark(entry: Pick<BacklogEntry, 'table' | 'state'> & Partial<BacklogEntry>): void {
-    this.backlog.add({
-      schema: entry.table,
-      range: ALL_TIMES,
-      problem: '',
-      since: this.caughtUpAt,
-      ...entry,
-    });
+    const usual = { schema: entry.table, range: ALL_TIMES, problem: '', since: this.caughtUpAt };
+    const added = { ...usual, ...entry };
+    this.backlog.add(added);
+    if (isWaiting(added.state)) this.#unsent.await(awaitedSchemaOf(added), added.since);
+  }
+
+  /** Notes that the source's `keep` or `max_size` may have removed rows before they were sent. */
+  markRemoved(problem: string): void {
+    this.mark({ table: REMOVED_ROWS, state: 'lost', problem });
+  }
+
+  /** For a repair, by which the user accepts that lost rows stay lost. */
+  acceptLosses(): void {
+    this.backlog.acceptLosses();
+    this.#unsent.forget(this.progress.offsets);
   }
 
   /** Adds a conflict to the backlog, unless it only concerns a tag's value. */
@@ -126,6 +145,8 @@ export class RunState {
     const { pipe } = this;
     const { origins } = pipe.scope;
     const { offsets } = this.progress;
+    const loss = await this.#unsent.review(this.#waiting, offsets);
+    if (loss !== undefined) this.markRemoved(loss);
     const progress = encodeProgress({ ...this.progress, backlog: this.backlog.saved() }, pipe);
     const problem = this.#problem();
     this.run.setProblem(problem);
@@ -165,6 +186,14 @@ export class RunState {
     return true;
   }
 
+  /** The schemas that wait for a comparison, each with the time up to which it is complete. */
+  get #waiting(): (readonly [string, number])[] {
+    const { cursor, isSendingIds } = this.progress;
+    if (cursor !== undefined && !isSendingIds) return [[ALL_SCHEMAS, this.#completeBefore]];
+    const entries = this.backlog.entries.filter(({ state }) => isWaiting(state));
+    return entries.map((entry) => [awaitedSchemaOf(entry), entry.since]);
+  }
+
   get #completeBefore(): number {
     return Math.min(this.caughtUpAt, this.backlog.completeBefore);
   }
@@ -188,4 +217,9 @@ export class RunState {
       others.length === 0 ? (first ?? this.unavailable) : `${first} (and ${others.length} more)`;
     return text?.slice(0, PROBLEM_CHARACTERS);
   }
+}
+
+/** An entry that names no other schema may be a child table whose supertable is not known. */
+function awaitedSchemaOf({ table, schema }: BacklogEntry): string {
+  return schema.name === table.name ? ALL_SCHEMAS : schema.name;
 }

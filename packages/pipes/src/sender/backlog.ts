@@ -16,13 +16,16 @@ export const NO_TIMES: TimeRange = { from: MAX_TIME, to: MIN_TIME };
  * |---|---|---|---|
  * | `suspect` | the target has discarded or rejected some of its rows, perhaps rightly, or it was undropped | | |
  * | `flawed` | it takes rows, but something about it is wrong | yes | |
- * | `lost` | it was dropped before all its rows were sent | yes | |
+ * | `lost` | it was dropped before all its rows were sent, or is `REMOVED_ROWS` | yes | |
  * | `due` | the target may lack any of its rows | | yes |
  * | `stopped` | it has a conflict, and no rows are sent | yes | yes |
  */
 const STATES = ['suspect', 'flawed', 'lost', 'due', 'stopped'] as const;
 /** One of `STATES`. */
 export type TableState = (typeof STATES)[number];
+
+/** The table of the entry for rows that the source's `keep` or `max_size` may have removed unsent. No table has this uid. */
+export const REMOVED_ROWS: SourceTable = { name: '', uid: 0 };
 
 /** Beyond this many, the saved entries stand for whole supertables. */
 export const SAVED_ENTRIES_MAX = 200;
@@ -65,6 +68,11 @@ export class Backlog {
     return this.#entries.get(this.#keyOf(table))?.state;
   }
 
+  /** Says which rows were removed at the source before they were sent, if any may have been. */
+  get removedRows(): string | undefined {
+    return this.#entries.get(this.#keyOf(REMOVED_ROWS))?.problem;
+  }
+
   add(added: BacklogEntry): void {
     const entry = { ...added, table: tableOf(added.table), schema: tableOf(added.schema) };
     const old = this.#entries.get(this.#keyOf(entry.table));
@@ -97,7 +105,7 @@ export class Backlog {
   get completeBefore(): number {
     let time = Infinity;
     for (const { state, since } of this.#entries.values())
-      if (state === 'due' || state === 'stopped') time = Math.min(time, since);
+      if (isWaiting(state)) time = Math.min(time, since);
     return time;
   }
 
@@ -111,7 +119,7 @@ export class Backlog {
   }
 
   #put(entry: BacklogEntry): void {
-    if (entry.state === 'lost' && this.#lost === LOST_MAX) {
+    if (isListedLoss(entry) && this.#lost === LOST_MAX) {
       // No undrop resolves this entry, since it stands for tables that are not listed.
       const table = { name: '' };
       return void this.#entries.set(keyOf(table), { ...entry, table, schema: table });
@@ -126,8 +134,13 @@ export class Backlog {
   }
 
   #keyOf(table: SourceTable): number | string {
-    return this.#hasIds ? keyOf(table) : table.name;
+    return this.#hasIds || table.uid === REMOVED_ROWS.uid ? keyOf(table) : table.name;
   }
+}
+
+/** Whether a table in this state lacks rows until it is compared. */
+export function isWaiting(state: TableState): boolean {
+  return state === 'due' || state === 'stopped';
 }
 
 /** The smallest range that has both. */

@@ -1,5 +1,5 @@
 /** Handles the rows that `keep` and `max_size` remove while a pipe is still working on them. */
-import { MS_PER_DAY } from '@tdnode/common';
+import { MS_PER_DAY, formatTimestamp, timeZone } from '@tdnode/common';
 import { sliceBatch } from '@tdnode/query';
 import { timesOf } from '../local/digest.ts';
 import type { Page } from './pages.ts';
@@ -18,16 +18,25 @@ export function withoutExpired(pipe: Pipe, { layout, spans }: Page): Page {
   return { layout, spans: kept };
 }
 
-/** Names the limit of the source that has removed rows from after `sinceMs`, if any has. */
-export function outlastedLimit(
+/** The `keep` of the source, if it is shorter than the time since `sinceMs`. */
+export function outlastedKeep(
   { outflow, scope, environment }: Pipe,
   sinceMs: number,
-): string | undefined {
-  const { options, keeps, keptFromMs = -Infinity } = outflow.source;
+): number | undefined {
+  const { options, keeps } = outflow.source;
   const days = Math.min(
     options.keep[2],
     ...keeps.flatMap((one) => (scope.includes(one.name) ? one.days : [])),
   );
-  if (environment.clock.now() - sinceMs > days * MS_PER_DAY) return `keep ${days}`;
-  return keptFromMs > sinceMs ? 'max_size' : undefined;
+  return environment.clock.now() - sinceMs > days * MS_PER_DAY ? days : undefined;
+}
+
+/** For the rows before a time that a full target has removed, or would remove at once. */
+export function describeTargetCut(beforeMs: number): string {
+  return `the target lacks rows before ${printMs(beforeMs)}, for which its max_size leaves no room; raise that limit, and run repair pipe`;
+}
+
+/** A time for a message, which may be read in any zone. */
+export function printMs(ms: number): string {
+  return formatTimestamp(ms, 'ms', timeZone('UTC'), 'rfc3339');
 }

@@ -44,6 +44,11 @@ export interface PipeHost {
   readonly targets: readonly PipeTarget[];
 }
 
+/** Stored times, and the end of that range in ms. */
+export interface CutTimes extends TimeRange {
+  readonly beforeMs: number;
+}
+
 /** The choices of a call of `define`. */
 export type DefineOptions = Omit<Definition, 'layout' | 'tables'>;
 
@@ -68,7 +73,7 @@ export class Pipe {
   readonly #names: Pick<Sender, 'prefix' | 'tag'>;
   readonly #targetDb: string;
   #run = 0;
-  /** The time from which the target's `max_size` had removed no row, as of `readStatus`. */
+  /** The time from which the target's `max_size` wants rows, as of `readStatus`. */
   #targetKeptFromMs = -Infinity;
   #isMirror = false;
 
@@ -221,6 +226,21 @@ export class Pipe {
 
   /** The part of a range in which the target, or both ends, keep the rows of a schema. */
   kept(schema: string, by: 'target' | 'both', { from, to } = ALL_TIMES): TimeRange {
+    const oldestMs = Math.max(this.#keptFromMs(schema, by), this.#targetKeptFromMs);
+    return { from: Math.max(from, this.#timeAt(oldestMs)), to };
+  }
+
+  /** The times whose rows both ends would keep, had the target's `max_size` not removed them. */
+  cutAtTarget(schema: string): CutTimes | undefined {
+    const fromMs = this.#keptFromMs(schema, 'both');
+    const beforeMs = this.#targetKeptFromMs;
+    if (fromMs >= beforeMs) return undefined;
+    const times = timeArithmetic(this.outflow.source.options.precision);
+    return { from: this.#timeAt(fromMs), to: times.add(this.#timeAt(beforeMs), -1), beforeMs };
+  }
+
+  /** Ignores the target's `max_size`. */
+  #keptFromMs(schema: string, by: 'target' | 'both'): number {
     const { options, keeps, keptFromMs = -Infinity } = this.outflow.source;
     const ends =
       by === 'both' ? [this.status, { keepDays: options.keep[2], keeps }] : [this.status];
@@ -228,12 +248,11 @@ export class Pipe {
       Math.min(end.keepDays, end.keeps.find(({ name }) => name === schema)?.days ?? Infinity),
     );
     const byKeep = this.environment.clock.now() - Math.min(...days) * MS_PER_DAY + EXPIRY_MARGIN_MS;
-    const bySize = Math.max(this.#targetKeptFromMs, by === 'both' ? keptFromMs : -Infinity);
-    const oldestMs = Math.max(byKeep, bySize);
-    return {
-      from: Math.max(from, timeArithmetic(options.precision).fromMs(Math.ceil(oldestMs))),
-      to,
-    };
+    return Math.max(byKeep, by === 'both' ? keptFromMs : -Infinity);
+  }
+
+  #timeAt(ms: number): number {
+    return timeArithmetic(this.outflow.source.options.precision).fromMs(Math.ceil(ms));
   }
 
   close(): Promise<void> {

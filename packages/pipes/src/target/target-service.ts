@@ -45,11 +45,7 @@ export function targetService(
   return {
     status: async () =>
       (await database.hasDatabase()) ? statusOf(await inflows.inflow(key)) : undefined,
-    async keptFrom() {
-      const { options, keptFromMs = -Infinity } = (await inflows.inflow(key)).target;
-      // Once the limit is lifted, a repair may send the removed rows again.
-      return options.maxSize === undefined ? -Infinity : keptFromMs;
-    },
+    keptFrom: async () => (await inflows.inflow(key)).target.keptFromMs ?? -Infinity,
     open: async () => statusOf(await inflows.openInflow({ ...key, resets: false })),
     save: async (content) =>
       statusOf(current(await inflows.saveInflow({ ...key, run, ...content }))),
