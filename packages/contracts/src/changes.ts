@@ -58,6 +58,8 @@ const schemaExpiry = struct({
   sinceMs: f64,
   /** The stored time from which `keep` has removed no row. It never decreases. */
   removedBefore: f64,
+  /** `max_size` has removed no row that was written after `version`, and none after `atMs` by the mnode's clock. */
+  lastCut: since(Level.measuredCuts, struct({ version: f64, atMs: f64 })),
 });
 export type SchemaExpiry = TypeOf<typeof schemaExpiry>;
 
@@ -85,6 +87,8 @@ export const change = withOwnLevel(
       isRetraction: since(Level.retractions, bool),
       /** The sender knows that the table is dropped, so that is no reason to refuse. */
       isDropped: since(Level.droppedDeletes, bool),
+      /** Only in retention records: the child tables that it leaves out. */
+      exceptUids: since(Level.measuredCuts, uids),
     }),
     /**
      * First in a payload of the mnode's change stream. The vnode accepts the payload only if

@@ -35,7 +35,16 @@ export { serveFallbacks, withFallbacks } from './release-0.2/fallbacks.ts';
 export * from './service.ts';
 export * from './services/catalog.ts';
 export type { SizeCut } from './records/databases.ts';
-export { MAX_ROW_BINS, type OldestRows, type RowBin } from './services/oldest-rows.ts';
+export {
+  MAX_CUT_SCHEMAS,
+  MAX_ROW_BINS,
+  NEWEST_SHARE,
+  OPEN_LOAD_MS,
+  type CutSchema,
+  type CutSearch,
+  type OldestRows,
+  type RowBin,
+} from './services/oldest-rows.ts';
 export { UsageOwner, type DiskUsage } from './services/disk-usage.ts';
 export * from './services/dnode-commands.ts';
 export * from './services/dnode-operations.ts';

@@ -303,7 +303,7 @@ export const Level = {
   sizeLimits: 40,
 
   // Release 0.8.0
-  /** The vnodes measure what a cut of `max_size` would take before it is ordered. */
+  /** A cut of `max_size` spares the windows that are being loaded, and pipes can ask what it has taken. */
   measuredCuts: 41,
 } as const;
 

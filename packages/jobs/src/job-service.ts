@@ -1,5 +1,5 @@
 /** The statements that start, list and kill jobs, and the automatic backups and splits. */
-import { ErrorCode, ROOT_USER, TaosError, invalidOperation } from '@tdnode/common';
+import { ErrorCode, ROOT_USER, TaosError, invalidOperation, withWarnings } from '@tdnode/common';
 import type { AdminResult, Session, StoredJob } from '@tdnode/contracts';
 import {
   alterDatabase,
@@ -86,10 +86,11 @@ class LeaderJobs implements JobService {
     const db = dbByName(context, name);
     const splits = shownVgroups(db).length < Math.min(count, userTableCount(db));
     if (splits) this.#requireReady();
-    await alterDatabase(context, statement, session);
-    if (!splits) return done;
+    const altered = await alterDatabase(context, statement, session);
+    if (!splits) return altered;
     const run: NewJob['run'] = (job) => splitUntil(this.#context, job, { name, count });
-    return this.#start(statement, session, { databases: [name], run });
+    const started = await this.#start(statement, session, { databases: [name], run });
+    return withWarnings(started, [altered.warning]);
   }
 
   /** A superuser sees all jobs, others their own. */

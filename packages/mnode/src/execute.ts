@@ -31,7 +31,7 @@ import * as cluster from './catalog/cluster.ts';
 import * as databases from './catalog/databases.ts';
 import * as dnodes from './catalog/dnodes.ts';
 import { keepListWarning } from './catalog/keep-warning.ts';
-import { earlierSize, sizeWarning } from './expiry/database-size.ts';
+import { endGrace } from './expiry/size-grace.ts';
 import { optionsWarning } from './catalog/replica-warnings.ts';
 import * as streams from './catalog/streams.ts';
 import { alterInflow, dropInflow } from './inflows/inflow-statements.ts';
@@ -109,23 +109,20 @@ export const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   createDatabase: databases.createDatabase,
   alterDatabase: async (context, statement, session, { leadership }) => {
     const before = stateOf(context).dbs.get(statement.name)?.options;
-    const size = earlierSize(context, statement.name);
     const result =
       statement.vgroups === undefined
         ? await databases.alterDatabase(context, statement, session)
         : await leadership.jobs.alterVgroups(context, statement, session);
     const ofKeep = before && keepListWarning(context, statement, before);
-    const ofSize = size && sizeWarning(context, statement.name, size);
     // Rows are at stake, and TDengine's clients show no warnings.
-    for (const warning of [ofKeep, ofSize])
-      if (warning !== undefined) context.logger.warn('MND', warning);
-    return withWarnings(result, [ofKeep, ofSize, optionsWarning(context, statement)]);
+    if (ofKeep !== undefined) context.logger.warn('MND', ofKeep);
+    return withWarnings(result, [ofKeep, optionsWarning(context, statement)]);
   },
   dropDatabase: databases.dropDatabase,
   use: databases.useDatabase,
   syncDatabase: databases.syncDatabase,
   trimDatabase: async (context, { name }, _session, { leadership }) => {
-    await leadership.sizeLimits.endGrace(databases.dbByName(context, name));
+    await endGrace(context, databases.dbByName(context, name));
     await leadership.rowExpiry.trim(databases.dbByName(context, name));
     return databases.done;
   },

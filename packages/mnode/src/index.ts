@@ -77,7 +77,6 @@ export {
   expiryRecords,
   ttlRecords,
   schemaRecords,
-  sizeCutRecords,
   streamRecords,
   userRecords,
 } from './sdb/definitions.ts';
@@ -90,6 +89,7 @@ export { sortedUidsOf } from './pages/uid-order.ts';
 export { inflowResetRecords, restoredCopyRecords } from './pipes/restored-copies.ts';
 export { renumberedCopies } from './sdb/copies.ts';
 export { emptyFeed, type FeedState } from './sdb/feed-state.ts';
+export { describeGrace, withNewGrace } from './expiry/size-grace.ts';
 export { notReady } from './sdb/refusals.ts';
 export { scratchStateInSlices } from './sdb/scratch.ts';
 export { levelInForce } from './sdb/state.ts';

@@ -83,6 +83,8 @@ export interface RewriteScope {
   /** If given, only these partitions are rewritten. */
   readonly only?: ReadonlySet<string>;
   readonly retractions?: readonly Retraction[];
+  /** Whether the windows have late rows in a source with a `max_size`. See `OpenStates`. */
+  readonly mayBeLoad?: boolean;
 }
 
 /** What a `BoundQuery` consists of. */
@@ -252,7 +254,7 @@ export class BoundQuery {
       if (stored.tables.size > 0 || this.parts.sources !== undefined)
         stored.isIncomplete = await coverage.findIncomplete(piece, slice.signal);
       const partitions = all.filter(({ name }) => isWanted(name));
-      merge(failures, await table.replace({ batch, partitions }, stored));
+      merge(failures, await table.replace({ batch, partitions }, stored, scope.mayBeLoad));
     }
     // A rollup reports only the windows skipped so far. Those that `clear` skips below are states
     // whose raw rows have expired, which is normal and needs no notice.

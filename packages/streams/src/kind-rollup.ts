@@ -72,7 +72,16 @@ export class RollupKind implements JobKind {
     await removeStates(job.query.parts, { deletes: written.deletes, wholeFrom, hidden }, signal);
     // Rows that arrive for expired times, as when history is loaded, give their windows a state if
     // those have none yet.
-    return { ranges: expired };
+    const ranges = [...expired];
+    // A vgroup that has removed less than the others must still follow its deletes there.
+    const notFinal = {
+      from: Math.max(oldestKept, job.coverage.wholeAnywhereFrom),
+      end: Math.min(wholeFrom, job.cursor.next),
+    };
+    ranges.push(
+      ...windowsOver(job.cursor.windows, [...written.retractions, ...written.deletes], notFinal),
+    );
+    return { ranges };
   }
 
   noteSpent(job: JobState, spentMs: number): void {

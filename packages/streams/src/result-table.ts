@@ -2,14 +2,7 @@
  * The table that a continuous query writes, or the supertable with one child table per
  * partition. Rows are keyed by their window, so writes are idempotent.
  */
-import {
-  BoundedCache,
-  TaosError,
-  isStateTableName,
-  updateOf,
-  vectorValue,
-  type Batch,
-} from '@tdnode/common';
+import { TaosError, isStateTableName, updateOf, vectorValue, type Batch } from '@tdnode/common';
 import {
   Level,
   type RowSet,
@@ -18,6 +11,7 @@ import {
   type TimeRange,
 } from '@tdnode/contracts';
 import { isPermanent, pickRows, type DataService } from '@tdnode/coordinator';
+import { OpenStates } from './open-states.ts';
 import {
   nullsIn,
   partitionsOf,
@@ -42,8 +36,6 @@ import {
   timeAfterRows,
   withTables,
 } from './stream-reads.ts';
-
-const BACKFILLED_MAX = 200_000;
 
 /** The coordinator's calls that store results. */
 export type ResultWriter = Pick<DataService, 'writeRows' | 'openTables'>;
@@ -112,12 +104,7 @@ export class ResultTable {
   /** Undefined if it is a normal table. */
   readonly childTables: ResultChildTables | undefined;
   readonly #host: ResultHost;
-  /**
-   * The rollup states, by table and window, that were first stored for times from which expiry had
-   * removed rows. Such states are normally final. But a load of old rows may still have been in
-   * progress, so a state that covers more rows replaces one of these.
-   */
-  readonly #backfilled = new BoundedCache<string, true>(BACKFILLED_MAX);
+  readonly #openStates: OpenStates;
 
   static async open(
     layout: ResultLayout,
@@ -139,6 +126,7 @@ export class ResultTable {
     this.layout = layout;
     this.childTables = childTables;
     this.#host = host;
+    this.#openStates = new OpenStates(host.environment.clock);
   }
 
   /**
@@ -242,7 +230,11 @@ export class ResultTable {
   }
 
   /** Writes the rows that differ from the stored ones, and takes their windows out of `stored`. */
-  async replace({ batch, partitions }: Results, stored: StoredRows): Promise<TableFailures> {
+  async replace(
+    { batch, partitions }: Results,
+    stored: StoredRows,
+    mayBeLoad = false,
+  ): Promise<TableFailures> {
     const isRollup = isStateTableName(this.layout.meta.name);
     const width = this.layout.columns.length;
     const replacing = new Set<number>();
@@ -251,16 +243,17 @@ export class ResultTable {
       const rows = partition.rows.filter((row) => {
         const window = windowOf(batch, row);
         const before = takeRow(stored, child, window);
-        const isBackfill = isRollup && stored.isIncomplete(partition.name, window);
-        if (
-          isBackfill &&
-          this.#takesBackfill(`${child} ${window}`, before, rowsOfState(batch, row))
-        )
-          return true;
-        if (before === undefined) return true;
-        if (before.fingerprint === rowFingerprint(batch, width, row)) return false;
-        if (!before.isBlank && mustStay(stored, partition.name, window)) return false;
-        replacing.add(row);
+        if (before !== undefined && before.fingerprint === rowFingerprint(batch, width, row))
+          return false;
+        const isFinal = isRollup && stored.isIncomplete(partition.name, window);
+        const key = `${child} ${window}`;
+        if (isFinal && before === undefined) this.#openStates.open(key);
+        const isFilledFurther =
+          isFinal && this.#openStates.isOpen(key) && rowsOfState(batch, row) > (before?.rows ?? 0);
+        const mayStay = before !== undefined && !before.isBlank && !isFilledFurther;
+        if (mayStay && mustStay(stored, partition.name, window)) return false;
+        if (isRollup && mayBeLoad) this.#openStates.openDuringLoad(key);
+        if (before !== undefined) replacing.add(row);
         return true;
       });
       return rows.length === 0 ? [] : [{ ...partition, rows }];
@@ -271,12 +264,6 @@ export class ResultTable {
     if (!canOverwrite) await this.#deleteReplaced(batch, targets, replacing);
     await this.#store(batch, targets, failures, canOverwrite ? { rule: 'overwrite' } : {});
     return failures;
-  }
-
-  #takesBackfill(key: string, before: StoredRow | undefined, rows: number): boolean {
-    if (before !== undefined) return this.#backfilled.get(key) === true && rows > before.rows;
-    this.#backfilled.set(key, true);
-    return true;
   }
 
   /**

@@ -12,6 +12,8 @@ export class RollupSources {
   readonly #reader: Reader;
   /** The uid that each name had before the running select. It only detects a reused name. */
   #uids: Map<string, number> | undefined;
+  /** By a table's uid in digits, its vgroup when it was last looked up. */
+  readonly #vgIds = new Map<string, number>();
 
   constructor(source: TableMeta, reader: Reader) {
     this.#source = source;
@@ -23,6 +25,11 @@ export class RollupSources {
     return this.#uids?.size ?? 0;
   }
 
+  /** The vgroup of a table that `list` or `byUid` has returned. Undefined for a source that is one table. */
+  vgroupOf(uid: string): number | undefined {
+    return this.#vgIds.get(uid);
+  }
+
   /** Must precede a select whose results are passed to `byUid`. */
   async prepare(signal: AbortSignal): Promise<void> {
     if (this.#uids === undefined) await this.list(signal);
@@ -31,6 +38,7 @@ export class RollupSources {
   /** The tables that exist now. Throws SourceChangedError. */
   async list(signal: AbortSignal): Promise<string[]> {
     this.#uids = new Map();
+    this.#vgIds.clear();
     if (this.#source.kind !== 'stable') return [String(this.#source.uid)];
     for await (const tables of readTags(this.#source, [], this.#reader, signal))
       await this.#resolve(tables);
@@ -55,6 +63,7 @@ export class RollupSources {
         throw new SourceChangedError(name);
       }
       known.set(name, meta.uid);
+      this.#vgIds.set(String(meta.uid), meta.vgId);
       return meta.uid;
     });
   }

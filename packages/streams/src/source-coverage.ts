@@ -50,8 +50,22 @@ export class SourceCoverage implements Coverage {
 
   /** The first window from which expiry is known to have removed nothing that it needs, or -Infinity. */
   get wholeFrom(): number {
+    return this.#wholeFromIn(this.#expiry, undefined);
+  }
+
+  /** The earliest such window of any one vgroup. */
+  get wholeAnywhereFrom(): number {
+    const expiry = this.#expiry;
+    const starts = Array.from(expiry.removedIn.keys(), (vgId) => this.#wholeFromIn(expiry, vgId));
+    return Math.min(this.wholeFrom, ...starts);
+  }
+
+  /** Like `wholeFrom` for one vgroup, or for all if that was not asked. */
+  #wholeFromIn(expiry: Expiry, vgId: number | undefined): number {
     const { definition, plan, base } = this.#parts;
-    const removed = { rows: this.#expiry.removedBefore, states: this.#expiry.base?.removedBefore };
+    const removedOf = ({ removedIn, removedBefore }: Expiry): number =>
+      (vgId === undefined ? undefined : removedIn.get(vgId)) ?? removedBefore;
+    const removed = { rows: removedOf(expiry), states: expiry.base && removedOf(expiry.base) };
     const time = finalBeforeRemoval({ sourceFrom: definition.rollup?.sourceFrom, base }, removed);
     // The query does not read the rows before its lower bound.
     if (!this.#isStored || time <= (plan.from ?? MIN_TIME)) return -Infinity;
@@ -135,7 +149,13 @@ export class SourceCoverage implements Coverage {
   async findIncomplete(piece: Piece, signal: AbortSignal): Promise<WindowTest> {
     const { windows, looksBack } = this.#parts.plan;
     await this.#readSource();
-    const { wholeFrom } = this;
+    const expiry = this.#expiry;
+    const starts = new Map<number | undefined, number>();
+    // Each vgroup removes its rows when it can. A rollup's window has the rows of only one of them.
+    const wholeFromOf = (partition: string): number =>
+      starts.getOrInsertComputed(this.#parts.sources?.vgroupOf(partition), (vgId) =>
+        this.#wholeFromIn(expiry, vgId),
+      );
     const steps = looksBack ? await this.#lostSteps(piece, signal) : [];
     const lossesOf = await this.#byPartition(
       [...this.#source.losses, ...steps],
@@ -143,7 +163,7 @@ export class SourceCoverage implements Coverage {
       piece.rowsEnd,
     );
     return (partition, start) => {
-      if (start < wholeFrom) return true;
+      if (start < wholeFromOf(partition)) return true;
       const end = windows.end(start);
       return lossesOf(partition).some(({ from, to, at }) => from < end && to >= start && end <= at);
     };

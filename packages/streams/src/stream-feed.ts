@@ -59,6 +59,8 @@ export interface Expiry {
   readonly cutoff: number;
   /** Older rows may have been removed. */
   readonly removedBefore: number;
+  /** The same for each vgroup that was asked. */
+  readonly removedIn: ReadonlyMap<number, number>;
   /** Whether `max_size` may remove rows that are not hidden. */
   readonly hasSizeLimit?: boolean;
   /** The same for the states of a recursive rollup's base. */
@@ -98,6 +100,7 @@ export interface FeedReader {
 
 /** The responses of one vgroup, and the position after them. */
 interface VgroupRead {
+  readonly vgId: number;
   readonly heads: readonly FeedHead[];
   readonly gap: Gap | undefined;
   readonly offsets: FeedOffsets;
@@ -167,7 +170,7 @@ export class StreamFeed {
       ...rows,
       spans: [...rows.spans, ...changed],
       gap: rows.gap ?? parts.find(({ gap }) => gap !== undefined)?.gap,
-      expiry: { ...rows.expiry, base: expiryOf(heads) },
+      expiry: { ...rows.expiry, base: expiryOf(parts) },
     };
   }
 
@@ -178,7 +181,8 @@ export class StreamFeed {
       layout.vgroups.map(async (vgroup): Promise<VgroupRead> => {
         const { vgId, origin } = vgroup;
         const position = this.#positions.get(vgId) ?? { offset: origin };
-        if (!wanted.has(vgId)) return { heads: [], gap: undefined, offsets: [[vgId, NOT_READ]] };
+        if (!wanted.has(vgId))
+          return { vgId, heads: [], gap: undefined, offsets: [[vgId, NOT_READ]] };
         const start = position.offset === NOT_READ ? { offset: OLDEST_OFFSET } : position;
         return this.#readVgroup(vgroup, schemaUid, start, onProgress);
       }),
@@ -206,7 +210,7 @@ export class StreamFeed {
         .map((event) => this.#inTicks(event)),
       hasUndrop: events.some(({ kind }) => kind === 'undropped'),
       gap: parts.find(({ gap }) => gap !== undefined)?.gap,
-      expiry: expiryOf(heads),
+      expiry: expiryOf(parts),
       offsets: parts.flatMap(({ offsets }) => offsets),
     };
   }
@@ -227,7 +231,7 @@ export class StreamFeed {
         return this.#readVgroup(vgroup, schemaUid, { offset: end });
       }),
     );
-    return expiryOf(parts.flatMap(({ heads }) => heads));
+    return expiryOf(parts);
   }
 
   /** Advances the offsets past these rows. They may be saved once their windows have been computed. */
@@ -307,7 +311,7 @@ export class StreamFeed {
       if (head.status === 'ok') {
         heads.push(head);
         position = positionIn(head);
-        if (head.next >= end) return { heads, gap, offsets: offsetsOf([[vgId, position]]) };
+        if (head.next >= end) return { vgId, heads, gap, offsets: offsetsOf([[vgId, position]]) };
         continue;
       }
       const mayRecover = from < head.begin && recoveries++ < RECOVERIES_MAX;
@@ -319,11 +323,18 @@ export class StreamFeed {
 }
 
 /** A dnode of an earlier release reports only the cut-off, before which it may have removed any row. */
-function expiryOf(heads: readonly FeedHead[]): Expiry {
-  let [cutoff, removedBefore] = [0, MIN_TIME];
-  for (const head of heads) {
-    cutoff = Math.max(cutoff, head.keptFrom!);
-    removedBefore = Math.max(removedBefore, head.removedBefore ?? head.keptFrom!);
+function expiryOf(parts: readonly VgroupRead[]): Expiry {
+  let cutoff = 0;
+  let hasSizeLimit = false;
+  const removedIn = new Map<number, number>();
+  for (const { vgId, heads } of parts) {
+    for (const head of heads) {
+      cutoff = Math.max(cutoff, head.keptFrom!);
+      hasSizeLimit ||= head.hasSizeLimit === true;
+      const removedBefore = head.removedBefore ?? head.keptFrom!;
+      removedIn.set(vgId, Math.max(removedBefore, removedIn.get(vgId) ?? MIN_TIME));
+    }
   }
-  return { cutoff, removedBefore, hasSizeLimit: heads.some((head) => head.hasSizeLimit === true) };
+  const removedBefore = Math.max(MIN_TIME, ...removedIn.values());
+  return { cutoff, removedBefore, removedIn, hasSizeLimit };
 }

@@ -31,6 +31,12 @@ import { oldestKept } from './stream-start.ts';
  */
 const FOLLOW_PAUSE_FACTOR = 3;
 const FOLLOW_PAUSE_MAX_MS = 60_000;
+/**
+ * A cut of `max_size` waits until the query has read the late rows that it would take. So after late
+ * rows, a query of such a source *hurries* for a while: it polls often, and stores its progress at once.
+ */
+const HURRY_MS = 10_000;
+const HURRIED_POLL_MS = 500;
 /** How often progress is stored, in ms. */
 const SAVE_MS = 10_000;
 /**
@@ -76,6 +82,7 @@ export class StreamJob {
   #lateAt = -Infinity;
   #tagsAt = -Infinity;
   #saveAt = -Infinity;
+  #hurriesUntil = -Infinity;
   /** The duration of the last comparison of tags. */
   #tagsTookMs = 0;
   /** The stored time of the last new tag value that the user was told of. */
@@ -135,7 +142,11 @@ export class StreamJob {
   /** The ms until `poll` must be called, if that must not wait for the next window. */
   get pollsInMs(): number {
     const { clock } = this.#state.host.environment;
-    return this.followsRows ? this.#lateAt - clock.monotonic() : Infinity;
+    return this.followsRows || this.#isHurrying ? this.#lateAt - clock.monotonic() : Infinity;
+  }
+
+  get #isHurrying(): boolean {
+    return this.#state.host.environment.clock.monotonic() < this.#hurriesUntil;
   }
 
   /** A problem that does not stop the query, if any. */
@@ -204,7 +215,9 @@ export class StreamJob {
     this.#noteMoves();
     if (written.gap !== undefined) this.#state.host.onNotice(describeGap(written.gap));
     this.#unsure = undefined;
-    this.#lateAt = began + this.#pollMs;
+    if (this.#backlog !== undefined && this.#state.coverage.hasSizeLimit)
+      this.#hurriesUntil = clock.monotonic() + HURRY_MS;
+    this.#lateAt = began + (this.#isHurrying ? HURRIED_POLL_MS : this.#pollMs);
     await this.#save({ isUrgent: false });
   }
 
@@ -278,7 +291,8 @@ export class StreamJob {
   /** Stores the progress and the hold, if all outdated windows have been recomputed or recorded as failed. */
   async #save({ isUrgent }: { readonly isUrgent: boolean }): Promise<void> {
     const now = this.#state.host.environment.clock.monotonic();
-    if (this.#backlog !== undefined || (now < this.#saveAt && !isUrgent)) return;
+    if (this.#backlog !== undefined || (now < this.#saveAt && !isUrgent && !this.#isHurrying))
+      return;
     this.#saveAt = now + SAVE_MS;
     const waiting = this.#kind.oldestWaiting ?? Infinity;
     const { failed, cursor, query, coverage } = this.#state;
@@ -312,7 +326,7 @@ export class StreamJob {
     const range = ranges[at];
     if (range !== undefined) {
       const began = clock.monotonic();
-      const request = { range, retractions };
+      const request = { range, retractions, mayBeLoad: this.#state.coverage.hasSizeLimit };
       const { next, failures, skipped } = await this.#kind.rewrite(this.#state, request, slice);
       await this.#state.coverage.noteSkipped(skipped);
       this.#state.noteFailures(failures, { from: range.from, end: next });

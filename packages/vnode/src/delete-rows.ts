@@ -26,9 +26,13 @@ export function tidsOfDelete(
   {
     uid,
     isStable: isSupertable,
-  }: Pick<Extract<Change, { kind: 'deleteRows' }>, 'uid' | 'isStable'>,
+    exceptUids = [],
+  }: Pick<Extract<Change, { kind: 'deleteRows' }>, 'uid' | 'isStable' | 'exceptUids'>,
 ): readonly number[] {
-  if (isSupertable) return [...(meta.schema(uid)?.tids ?? [])];
+  if (isSupertable) {
+    const excepted = new Set(Array.from(exceptUids, (one) => meta.tables.find(one)));
+    return [...(meta.schema(uid)?.tids ?? [])].filter((tid) => !excepted.has(tid));
+  }
   const tid = meta.tables.find(uid);
   return tid === 0 ? [] : [tid];
 }

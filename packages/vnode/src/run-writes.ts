@@ -119,6 +119,8 @@ function runSubmits(vnode: Vnode, writes: readonly VnodeWrite[]): void {
   for (const write of writes) {
     const sent = checkSubmit(vnode.meta, write, bounds);
     if (sent === undefined) continue;
+    write.error = vnode.remover.unreadRows.refusalOf(sent.groups);
+    if (write.error !== undefined) continue;
     const resolved = vnode.duplicates.resolve(sent, earlier);
     if (resolved !== undefined) checked.push(resolved);
   }

@@ -33,11 +33,6 @@ export function spaceOf(vnode: Owners, stats: ReturnType<Store['stats']>): Vnode
   const allWal = log.sizeBytes;
   const flushed = log.flushedPieces(store.flushedVersion);
   const retainedWal = flushed.reduce((sum, { bytes }) => sum + bytes, 0);
-  const { sizeShare = Infinity } = vnode.options;
-  const countedWal =
-    Math.min(allWal - retainedWal, sizeShare * COUNTED_SHARES.wal) +
-    Math.min(retainedWal, sizeShare * COUNTED_SHARES.retainedWal);
-  const rowBytes = segments.liveBytes + segments.expiredBytes;
   const space = {
     disk: account.number,
     live: segments.liveBytes,
@@ -52,7 +47,7 @@ export function spaceOf(vnode: Owners, stats: ReturnType<Store['stats']>): Vnode
     copyBytes: stats.fileBytes + vnode.metaStore.sizeBytes + undo.snapshotBytes + allWal,
     compactionNeeds: Math.ceil(stats.compactionWaitsForBytes),
     snapshotNeeds: vnode.replica.snapshotNeedsBytes,
-    sizeBytes: Math.round(rowBytes + vnode.metaStore.sizeBytes + countedWal),
+    sizeBytes: countedBytesOf(vnode, segments.liveBytes + segments.expiredBytes),
   };
   if (account.lastShortfall === 0 || !segments.isMeasured) return space;
 
@@ -66,6 +61,18 @@ export function spaceOf(vnode: Owners, stats: ReturnType<Store['stats']>): Vnode
     ...holdingsOf('retainedWal', files),
   ];
   return { ...space, holdings };
+}
+
+/** What counts towards `max_size`, given the bytes of the live and expired rows in files. */
+export function countedBytesOf(vnode: Owners, rowBytes: number): number {
+  const { options, store, log, metaStore } = vnode;
+  const { sizeShare = Infinity } = options;
+  const flushed = log.flushedPieces(store.flushedVersion);
+  const retainedWal = flushed.reduce((sum, { bytes }) => sum + bytes, 0);
+  const countedWal =
+    Math.min(log.sizeBytes - retainedWal, sizeShare * COUNTED_SHARES.wal) +
+    Math.min(retainedWal, sizeShare * COUNTED_SHARES.retainedWal);
+  return Math.round(rowBytes + metaStore.sizeBytes + countedWal);
 }
 
 type Sized = readonly [key: number, bytes: number];

@@ -290,6 +290,7 @@ export class Vnode {
     this.#writtenRows += group.rows;
     this.recentWrites.note(group, tids, this.clock.monotonic());
     this.recentChanges.noteRows(version, group);
+    this.remover.openLoads.note(group, tids);
   }
 
   /** Whether writes have to wait until a flush has freed memory. */

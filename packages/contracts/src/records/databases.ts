@@ -80,8 +80,8 @@ const sizeCut = struct({
    */
   keptFromMs: f64,
   /**
-   * The limit removes nothing until the clock reaches this time, so that a mistaken limit can be
-   * taken back.
+   * Above 0 during the grace period, in which a mistaken limit can be taken back. The mnode leader
+   * times the period itself, so this is only the end that was expected at its start.
    */
   graceUntilMs: f64,
 });

@@ -38,7 +38,7 @@ import {
 import { f64Array, tagValue, u32Array, vgId } from '../values.ts';
 import { diskUsage } from './disk-usage.ts';
 import { feedFrame, feedRead } from './feed-read.ts';
-import { oldestRows } from './oldest-rows.ts';
+import { MAX_CUT_SCHEMAS, cutSchema, cutSearch, oldestRows } from './oldest-rows.ts';
 import { undoPage, undoPosition } from './undo.ts';
 import { vnodeStats } from './vnode-state.ts';
 import { tagsById } from '../records/stream-sources.ts';
@@ -144,7 +144,14 @@ const replicaAt = { vgId, dnodeId: count, version: count };
  * A continuous query needs the rows of schema `uid` from the stored time `from` on, and has yet to
  * read the feed from `offset` on.
  */
-const rowHold = struct({ uid: f64, from: f64, offset: f64 });
+const rowHold = struct({
+  uid: f64,
+  from: f64,
+  offset: f64,
+  /** None of its windows is longer. Absent for session, state and event windows. */
+  windowMs: advisory(Level.measuredCuts, f64),
+});
+export type RowHold = TypeOf<typeof rowHold>;
 
 /**
  * A request with a `dnodeId` goes to the replica there. Any other goes to the vgroup's leader, and
@@ -218,15 +225,18 @@ export const vnodeCalls = service('vnode', {
       nowMs: f64,
       graceMs: f64,
       holds: list(rowHold, MAX_UIDS),
-      /** For `max_size`: the rows before this time go too, without a grace period. Rollup states stay. */
+      /**
+       * For `max_size`, after `oldestRows`: the rows before this time go too, without a grace period,
+       * as far as they take no more than that call has said. Rollup states stay.
+       */
       sizeCutMs: since(Level.sizeLimits, f64),
     }),
     response: nothing,
     isIdempotent: true,
   }),
   /**
-   * The times of the oldest rows that take at least `bytes`. It is absent while the vnode cannot tell
-   * what its files still need, as just after a delete.
+   * Flushes, and returns the times of the oldest rows that take at least `bytes`. It is absent if the
+   * vnode could not measure its files, as when a removal came in between.
    */
   oldestRows: call({
     since: Level.sizeLimits,
@@ -234,6 +244,13 @@ export const vnodeCalls = service('vnode', {
     response: maybe(oldestRows),
     isIdempotent: true,
     deadlineMs: 60_000,
+  }),
+  /** The schemas from which `max_size` has removed rows that a reader of the feed may lack. */
+  cutSchemas: call({
+    since: Level.measuredCuts,
+    request: struct({ vgId, ...cutSearch }),
+    response: list(cutSchema, MAX_CUT_SCHEMAS),
+    isIdempotent: true,
   }),
   /** The tid of each table; 0 if the vnode has no such table. */
   tids: call({

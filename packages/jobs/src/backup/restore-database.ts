@@ -6,6 +6,7 @@ import { databaseId } from '@tdnode/backup-store';
 import {
   Account,
   MS_PER_DAY,
+  exactSize,
   invalidOperation,
   timeArithmetic,
   isStateTableName,
@@ -40,7 +41,8 @@ import {
   restoredTransfer,
   commentRecords,
   schemaRecords,
-  sizeCutRecords,
+  describeGrace,
+  withNewGrace,
   stateOf,
   storedIn,
   storedStatements,
@@ -309,6 +311,7 @@ export class DatabaseRestore implements RestorePart {
       supertables: new Map(),
       droppedRollups: new Map(),
       feed: this.#feed,
+      sizeCut: withNewGrace(this.#context),
     };
     const { missing, version } = await vgroup.finish({
       config: vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas, this.#supertableKeeps()),
@@ -538,6 +541,19 @@ export class DatabaseRestore implements RestorePart {
     return restoredCopyRecords(target, point.db, [...supertables, ...tables]);
   }
 
+  /** The restored rows may not fit under the database's `max_size`, so its grace period begins again. */
+  #sizeCutRecords(): SdbRecord[] {
+    const { point, name: db, target } = this.#order;
+    const { sizeCut, options } = target ?? point.db;
+    if (this.#level < Level.sizeLimits) return [];
+    if (options.maxSize === undefined)
+      return sizeCut === undefined ? [] : [{ kind: 'setSizeCut', db, cut: sizeCut }];
+    this.remarks.push(
+      `if ${db} is larger than its max_size ${exactSize(options.maxSize)}, its oldest rows are removed ${describeGrace(this.#context)}`,
+    );
+    return [{ kind: 'setSizeCut', db, cut: withNewGrace(this.#context, sizeCut) }];
+  }
+
   /** Tells the database's pipes which renames the restored tables have missed. */
   #pipeNoteRecords(): SdbRecord[] {
     const { point, name: db, target } = this.#order;
@@ -592,9 +608,9 @@ export class DatabaseRestore implements RestorePart {
             { kind: 'putDb', name: db, created, options: this.#options } as const,
             fillRecord(db, { room: point.db.room, current: 0 }),
             ...this.#idRecords(),
-            ...(this.#level >= Level.sizeLimits ? sizeCutRecords(db, point.db) : []),
           ]
         : []),
+      ...this.#sizeCutRecords(),
       ...this.#schemaRecords(),
       ...[...this.#vgroups.values()].flatMap((vgroup) =>
         vgroup.records(db, marksOf(vgroup.vgId), supertables),

@@ -19,7 +19,7 @@ import {
 import { vnodeConfig } from '../cluster/cluster-context.ts';
 import { holdersOf, maxReplicas } from '../cluster/view.ts';
 import { commit, requireLevel, stateOf, type Context } from '../context.ts';
-import { graceRecords } from '../expiry/database-size.ts';
+import { limitChangeOf } from '../expiry/size-grace.ts';
 import { expiryChange } from '../expiry/expiry-option.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { emptyFeed } from '../sdb/feed-state.ts';
@@ -85,8 +85,9 @@ export async function alterDatabase(
   const options = change(db.options, maxReplicas(context.cluster));
   const { records, feed } = retentionChange(name, db.feed, statement.options);
   const expiry = expiryChange(context, statement, options.keep[2]);
-  const grace = graceRecords(context, db, options);
-  const after = { ...db, options, feed };
+  const { sizeCut: cut, warning } = limitChangeOf(context, db, { ...db, options, feed });
+  const grace = cut === undefined ? [] : [{ kind: 'setSizeCut', db: name, cut } as const];
+  const after = { ...db, options, feed, sizeCut: cut ?? db.sizeCut };
   const commands = db.vgroups.map(({ vgId, replicas }) => ({
     kind: 'alter' as const,
     config: vnodeConfig(context, after, vgId, replicas),
@@ -97,7 +98,9 @@ export async function alterDatabase(
     commands,
   );
   context.cluster.wake();
-  return done;
+  // Rows are at stake, and TDengine's clients show no warnings.
+  if (warning !== undefined) context.logger.warn('MND', warning);
+  return withWarning(done, warning);
 }
 
 /** Leaves out the fields that the cluster cannot store yet. */

@@ -4,6 +4,7 @@ import type { MnodeConfig } from '../config.ts';
 import { supertableKeepsOf, type DbState } from '../sdb/db-state.ts';
 import { feedKeepOf } from '../sdb/feed-state.ts';
 import type { Sdb } from '../sdb/sdb.ts';
+import { isInGrace, sizeShareOf } from '../sdb/size-limit.ts';
 import type { SettingsHost } from '../settings/settings-host.ts';
 import type { SecretCourier } from './admission.ts';
 import type { LocalRuns } from './assigned-work.ts';
@@ -52,14 +53,14 @@ export interface ClusterContext {
 export function vnodeConfig(
   context: Pick<ClusterContext, 'sdb' | 'config'>,
   db: Pick<DbState, 'name' | 'options' | 'supertables' | 'droppedRollups' | 'feed'> &
-    Partial<Pick<DbState, 'vgroups'>>,
+    Partial<Pick<DbState, 'vgroups' | 'sizeCut'>>,
   vgId: number,
   replicas: readonly number[],
   supertableKeeps = supertableKeepsOf(db),
 ): VnodeConfig {
   const { dnodes } = context.sdb.state;
-  const { maxSize } = db.options;
-  const sizeShare = maxSize && Math.ceil(maxSize / Math.max(1, db.vgroups?.length ?? 1));
+  // During its grace period a limit has no effect on the vnodes, so the feed keeps its WAL too.
+  const sizeShare = isInGrace(db) ? undefined : sizeShareOf(db);
   const feedKeep = feedKeepOf(db.feed, context.config.feedKeep, sizeShare);
   return {
     ...(supertableKeeps.length === 0 ? {} : { stableKeeps: supertableKeeps }),

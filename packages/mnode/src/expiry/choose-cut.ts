@@ -4,7 +4,7 @@
  * For example, a database with a limit of 100 MB takes 101 MB. The goal is 95 MB, so the cut is the
  * time before which the vgroups together have 6 MB of removable rows.
  */
-import type { OldestRows } from '@tdnode/contracts';
+import { NEWEST_SHARE, type OldestRows } from '@tdnode/contracts';
 
 /**
  * A removal shrinks the database to this fraction of its limit, so that removals are rare and each
@@ -12,15 +12,15 @@ import type { OldestRows } from '@tdnode/contracts';
  */
 const GOAL_SHARE = 0.95;
 /**
- * A cut always leaves rows of at least this fraction of the limit, even if rollups and table
- * definitions fill the rest and the database stays too large.
+ * No cut goes below this fraction, even if the rows of one millisecond are so large that none can
+ * reach the goal. A vnode may free a fiftieth more than its bins say, so nine tenths always stay.
  */
-const NEWEST_SHARE = 1 / 4;
+const FLOOR_SHARE = 0.92;
 
 export interface Cut {
   /** Undefined if no row is to be removed. */
   readonly beforeMs: number | undefined;
-  /** Whether the database stays above its limit, because only its newest rows are left to remove. */
+  /** Whether the database stays above its limit, because no cut may take more. */
   readonly isExhausted: boolean;
 }
 
@@ -42,6 +42,7 @@ export function chooseCut(
   const wantedBytes = Math.min(askedBytes, excessOf(sizeBytes, maxSize));
   const bins = vgroups.flatMap((one) => one.bins).sort((a, b) => a.lastMs - b.lastMs);
   let newerBytes = vgroups.reduce((sum, one) => sum + one.rowBytes, 0);
+  const mostBytes = sizeBytes - maxSize * FLOOR_SHARE;
   let olderBytes = 0;
   let removedBytes = 0;
   let beforeMs: number | undefined;
@@ -51,7 +52,7 @@ export function chooseCut(
     olderBytes += removableBytes;
     // A cut takes all rows of a millisecond or none.
     if (bins[at + 1]?.lastMs === lastMs) continue;
-    if (newerBytes < maxSize * NEWEST_SHARE) break;
+    if (newerBytes < maxSize * NEWEST_SHARE || olderBytes > mostBytes) break;
     if (olderBytes > removedBytes) beforeMs = lastMs + 1;
     removedBytes = olderBytes;
   }

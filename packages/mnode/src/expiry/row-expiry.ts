@@ -9,25 +9,12 @@ import { Age } from '../shortage/kept-items.ts';
 
 const INTERVAL_MS = 60_000;
 const URGENT_INTERVAL_MS = 3000;
-/**
- * How long the order to remove rows for `max_size` is repeated. Continuous queries may at first
- * hold some of those rows, which a later order can then remove.
- */
-const CUT_LIFE_MS = 60_000;
 
 /** The last orders for one database. */
 interface Round {
   /** Monotonic ms. */
   readonly at: number;
   readonly hash: number;
-}
-
-/** The time before which the limit `maxSize` removes rows. */
-interface OrderedCut {
-  readonly beforeMs: number;
-  readonly maxSize: number | undefined;
-  /** Monotonic ms. */
-  readonly until: number;
 }
 
 /**
@@ -37,7 +24,6 @@ interface OrderedCut {
 export class RowExpiry {
   readonly #context: Context;
   readonly #rounds = new WeakMap<DbState, Round>();
-  readonly #sizeCuts = new WeakMap<DbState, OrderedCut>();
 
   constructor(context: Context) {
     this.#context = context;
@@ -52,33 +38,23 @@ export class RowExpiry {
     for (const db of state.dbs.values()) {
       const hash = this.#hashOf(db);
       const last = this.#rounds.get(db);
-      const isUrgent =
-        this.#sizeCutOf(db) !== undefined || db.vgroups.some((one) => this.#isUrgent(one));
+      const isUrgent = db.vgroups.some((one) => this.#isUrgent(one));
       const intervalMs = isUrgent ? URGENT_INTERVAL_MS : INTERVAL_MS;
       if (last?.hash === hash && at < last.at + intervalMs) continue;
       this.#sendOrders(db, hash);
     }
   }
 
-  /** For `max_size`: orders the removal of the rows before a time. */
-  cut(db: DbState, beforeMs: number): void {
-    const until = this.#context.clock.monotonic() + CUT_LIFE_MS;
-    this.#sizeCuts.set(db, { beforeMs, maxSize: db.options.maxSize, until });
-    this.#sendOrders(db, this.#hashOf(db));
+  /** For `max_size`: orders the removal of the rows before a time, once. */
+  cut(db: DbState, sizeCutMs: number): void {
+    this.#sendOrders(db, this.#hashOf(db), { sizeCutMs });
   }
 
-  #sizeCutOf(db: DbState): number | undefined {
-    const cut = this.#sizeCuts.get(db);
-    // A cut that was chosen for another limit may remove too much.
-    if (cut === undefined || cut.maxSize !== db.options.maxSize) return undefined;
-    return this.#context.clock.monotonic() < cut.until ? cut.beforeMs : undefined;
-  }
-
-  #sendOrders(db: DbState, hash: number): void {
+  #sendOrders(db: DbState, hash: number, cut: Pick<RemovalOrder, 'sizeCutMs'> = {}): void {
     const { clock, logger, vnodes } = this.#context;
     this.#rounds.set(db, { at: clock.monotonic(), hash });
     for (const order of this.#ordersOf(db, hash))
-      vnodes.removeExpired(order).catch((error: unknown) => {
+      vnodes.removeExpired({ ...order, ...cut }).catch((error: unknown) => {
         // The next round repeats the order, and an unavailable vgroup is reported elsewhere.
         const cause = errorMessageOf(error);
         logger.debug('MND', () => `vgId:${order.vgId}, expired rows stay: ${cause}`);
@@ -107,16 +83,14 @@ export class RowExpiry {
   #ordersOf(db: DbState, hash: number): RemovalOrder[] {
     const nowMs = this.#context.clock.now();
     const needs = streamHolds(stateOf(this.#context), db.name);
-    const sizeCutMs = this.#sizeCutOf(db);
-    const bySize = sizeCutMs !== undefined && { sizeCutMs };
     return db.vgroups.map((vgroup) => {
       const vgId = vgroup.vgId as VgId;
-      const holds = needs.map(({ reader, uid, from }) => {
+      const holds = needs.map(({ reader, ...need }) => {
         const offset = db.feed.streams.get(reader)?.positions.get(vgId)?.offset ?? OLDEST_OFFSET;
-        return { uid, from, offset };
+        return { ...need, offset };
       });
       const graceMs = this.#hasGrace(vgroup) ? this.#context.config.dropGraceMs : 0;
-      return { vgId, optionsHash: hash, nowMs, graceMs, holds, ...bySize };
+      return { vgId, optionsHash: hash, nowMs, graceMs, holds };
     });
   }
 

@@ -135,7 +135,7 @@ export function expiryRecords(
 }
 
 /** Returns the record that recreates what `max_size` has decided, if it has decided anything. */
-export function sizeCutRecords(
+function sizeCutRecords(
   db: string,
   { sizeCut: cut }: Pick<DbState, 'sizeCut'>,
 ): RecordOf<'setSizeCut'>[] {

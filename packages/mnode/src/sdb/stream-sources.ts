@@ -10,6 +10,7 @@ import {
 import { assert } from '@tdnode/common';
 import { parseStatement, tablesOf, type SelectStatement } from '@tdnode/sql';
 import { schemaOfTable, type DbState, type SchemaState } from './db-state.ts';
+import { longestWindowMs } from './longest-window.ts';
 import { rollupOf } from './rollups.ts';
 import { withLosses } from './source-losses.ts';
 import { levelInForce, type SdbState } from './state.ts';
@@ -30,6 +31,8 @@ export interface StreamHold {
   readonly reader: number;
   readonly uid: number;
   readonly from: number;
+  /** None of its windows is longer. Absent unless they are intervals. */
+  readonly windowMs?: number;
 }
 
 interface SourceName {
@@ -39,6 +42,7 @@ interface SourceName {
 
 /** Saves every delete and drop from parsing all queries. A changed query is a new object. */
 const sourceNames = new WeakMap<StreamState, SourceName>();
+const longestWindows = new WeakMap<StreamState, number>();
 
 /** All continuous queries whose source exists. */
 export function sourceReaders({ dbs }: SdbState): SourceReader[] {
@@ -60,7 +64,9 @@ export function streamHolds(state: SdbState, dbName: string): StreamHold[] {
     const { db, stream } = reader;
     const from = heldFromOf(stream);
     if (db.name !== dbName || from === undefined) return [];
-    return heldSchemas(state, reader).map(({ uid }) => ({ reader: stream.uid, uid, from }));
+    const windowMs = longestWindowOf(stream);
+    const hold = { reader: stream.uid, from, ...(windowMs < Infinity && { windowMs }) };
+    return heldSchemas(state, reader).map(({ uid }) => ({ ...hold, uid }));
   });
 }
 
@@ -109,6 +115,12 @@ export function selectOfStream({ sql, dialect = 2 }: StreamState): SelectStateme
   const select = parseStatement(sql, { dialect, hasKeyAliases: true });
   assert(select.kind === 'select', 'a continuous query is a select');
   return select;
+}
+
+function longestWindowOf(stream: StreamState): number {
+  return longestWindows.getOrInsertComputed(stream, () =>
+    longestWindowMs(selectOfStream(stream).branches[0]?.window),
+  );
 }
 
 function sourceNameOf(resultDb: DbState, stream: StreamState): SourceName {

@@ -221,6 +221,10 @@ export class FakeVnodes implements VnodeService {
 
   async oldestRows(): Promise<undefined> {}
 
+  async cutSchemas(): Promise<never[]> {
+    return [];
+  }
+
   async expiredTables(): Promise<Float64Array> {
     return new Float64Array(0);
   }

@@ -33,6 +33,7 @@ import { findSeries } from '../find-series.ts';
 import { advanceFlush } from '../flush-request.ts';
 import { shareScrubBytes } from '../heal/scrub.ts';
 import { matchTables } from '../permitted-tables.ts';
+import { findCutSchemas } from '../retention/cut-schemas.ts';
 import { expiredTables } from '../retention/expired-tables.ts';
 import { runWrites } from '../run-writes.ts';
 import { rowRanges } from '../row-ranges.ts';
@@ -280,8 +281,17 @@ export class Engine {
         this.#withLease(query.vgId, ({ tagHistory }) => tagHistory.hasLeft(query)),
       diskUsage: ({ vgId, lastSplit }) =>
         this.#withLease(vgId, () => measureDiskUsage(() => this.#leaderVnode(vgId), lastSplit)),
-      oldestRows: ({ vgId, bytes }) =>
-        this.#withLease(vgId, () => findOldestRows(() => this.#leaderVnode(vgId), bytes)),
+      oldestRows: ({ vgId, bytes }) => {
+        const current = (): Vnode => this.#leaderVnode(vgId);
+        const wake = (): void => {
+          current().hasWork = true;
+          this.#slots.markActive(vgId);
+          this.#schedule();
+        };
+        return this.#withLease(vgId, () => findOldestRows({ current, wake }, bytes));
+      },
+      cutSchemas: (search) =>
+        this.#withLease(search.vgId, (vnode) => findCutSchemas(vnode, search)),
       tableLoads: ({ vgId, uids }) =>
         this.#withLease(vgId, () => measureTableLoads(() => this.#leaderVnode(vgId), uids)),
       stats: ({ vgId }) => this.#wokenVnode(vgId).stats(),

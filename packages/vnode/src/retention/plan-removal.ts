@@ -1,4 +1,5 @@
 /** Decides how expired rows leave the disk. Pure. All times are stored times. */
+import type { TimeRange } from '@tdnode/contracts';
 import type { PartitionSpan } from '@tdnode/tsdb';
 import type { SurveyedPart } from './row-survey.ts';
 
@@ -9,6 +10,8 @@ export interface RemovalLimit {
   readonly lastUnread?: number;
   /** A partition that reaches beyond `before` is rewritten only for a row that is older than this. */
   readonly overdueBefore: number;
+  /** By tid, the times that some tables keep all the same. */
+  readonly spared?: ReadonlyMap<number, TimeRange>;
 }
 
 export interface RemovalPlan {
@@ -33,9 +36,12 @@ export function planRemoval(
   const staying = new Set<number>();
   for (const { partition, oldest } of parts) {
     const end = span.from(partition + 1);
-    const isNeeded = [...oldest.keys()].some(
-      (uid) => (limits.get(uid)?.before ?? end) < end || isUnread(partition, limits.get(uid)),
-    );
+    const isSpared = ({ from, to }: TimeRange): boolean => from < end && to >= span.from(partition);
+    const needs = (limit: RemovalLimit | undefined): boolean =>
+      (limit?.before ?? end) < end ||
+      isUnread(partition, limit) ||
+      limit?.spared?.values().some(isSpared) === true;
+    const isNeeded = oldest.keys().some((uid) => needs(limits.get(uid)));
     if (isNeeded || end > databaseCutoff) staying.add(partition);
   }
   const partitions = new Set<number>();
@@ -70,7 +76,9 @@ export function forgetRemoved(
 ): void {
   for (const { partition, oldest, to } of parts) {
     for (const [uid, time] of oldest) {
-      if (isUnread(partition, limits.get(uid))) continue;
+      const limit = limits.get(uid);
+      // A later removal must still find the rows that stay.
+      if (isUnread(partition, limit) || (limit?.spared?.size ?? 0) > 0) continue;
       const left = Math.max(time, removedBefore.get(uid) ?? time);
       if (left > to) oldest.delete(uid);
       else oldest.set(uid, left);

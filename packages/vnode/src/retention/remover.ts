@@ -1,5 +1,6 @@
-import { MS_PER_DAY, errorMessageOf, isStateTableName, nextTime } from '@tdnode/common';
+import { MS_PER_DAY, errorMessageOf, isStateTableName } from '@tdnode/common';
 import {
+  Level,
   encodeChanges,
   optionsHash,
   type Change,
@@ -7,13 +8,17 @@ import {
   type SchemaExpiry,
 } from '@tdnode/contracts';
 import { PartitionSpan, type BackgroundSteps } from '@tdnode/tsdb';
+import type { RecentChanges } from '../feed/recent-changes.ts';
 import type { MetaSchema } from '../meta/meta.ts';
 import { RecordType } from '../record-type.ts';
+import { OpenLoads } from './open-loads.ts';
 import { OwnOrders } from './own-orders.ts';
 import { forgetRemoved, planRemoval, type RemovalLimit, type RemovalPlan } from './plan-removal.ts';
+import { deletesOf } from './removal-changes.ts';
 import type { Retention, RetentionHost } from './retention.ts';
 import { RowSurvey, type SurveyScope, type SurveyedPart } from './row-survey.ts';
 import { SizeCuts } from './size-cuts.ts';
+import { UnreadRows } from './unread-rows.ts';
 
 /** An order expires after this long, since its holds may be outdated and the next order is due. */
 const ORDER_LIFE_MS = 60_000;
@@ -28,24 +33,32 @@ const SHORT_KEEP_SLACK = 1 / 24;
 
 interface RemoverHost extends RetentionHost {
   readonly retention: Retention;
+  readonly recentChanges: RecentChanges;
   hasWork: boolean;
 }
 
 /** Carries out the orders to remove expired rows, on the leader (docs/internals/formats/retention.md). */
 export class Remover {
+  readonly sizeCuts: SizeCuts;
+  readonly unreadRows: UnreadRows;
+  readonly openLoads: OpenLoads;
+  /** Counts the orders that have removed rows. */
+  removals = 0;
   readonly #vnode: RemoverHost;
   readonly #span: PartitionSpan;
   readonly #ownOrders: OwnOrders;
-  readonly #sizeCuts = new SizeCuts();
   #survey = new RowSurvey();
   /** The order that has yet to be carried out. Its times are monotonic. */
   #pending: { readonly order: RemovalOrder; readonly until: number; tryAt: number } | undefined;
-  #pass: BackgroundSteps<undefined, void> | undefined;
+  #pass: BackgroundSteps<void, void> | undefined;
 
   constructor(vnode: RemoverHost) {
     this.#vnode = vnode;
     this.#span = new PartitionSpan(vnode.options.days, vnode.options.precision);
     this.#ownOrders = new OwnOrders(vnode);
+    this.sizeCuts = new SizeCuts(vnode);
+    this.unreadRows = new UnreadRows(vnode);
+    this.openLoads = new OpenLoads(vnode);
   }
 
   /** Replaces any earlier order. `runSlice` does the work. */
@@ -53,6 +66,9 @@ export class Remover {
     const now = this.#vnode.clock.monotonic();
     this.#pending = { order, until: now + ORDER_LIFE_MS, tryAt: now };
     this.#vnode.hasWork = true;
+    const limitedHolds = this.#vnode.options.maxSize === undefined ? [] : order.holds;
+    this.unreadRows.watch(limitedHolds);
+    this.openLoads.watch(limitedHolds);
   }
 
   /** Called when the options or the files were replaced, or the vnode closes. */
@@ -60,7 +76,8 @@ export class Remover {
     this.#pass?.close();
     this.#pass = undefined;
     this.#survey = new RowSurvey();
-    this.#sizeCuts.clear();
+    this.sizeCuts.clear();
+    this.unreadRows.clear();
     this.#ownOrders.makeDue();
   }
 
@@ -84,7 +101,7 @@ export class Remover {
     return true;
   }
 
-  #nextPass(): BackgroundSteps<undefined, void> | undefined {
+  #nextPass(): BackgroundSteps<void, void> | undefined {
     const { clock, retention } = this.#vnode;
     const own = retention.hidesRows ? undefined : this.#ownOrders.take();
     if (own !== undefined) this.order(own);
@@ -105,33 +122,30 @@ export class Remover {
     return hash === order.optionsHash ? order : undefined;
   }
 
-  *#run(): Generator<undefined, void> {
-    const { meta, retention } = this.#vnode;
-    const surveyedCut = this.#sizeCutOf(this.#pending?.order);
-    const scope = this.#scope(surveyedCut);
+  *#run(): Generator<void, void> {
+    const { meta, options, retention } = this.#vnode;
+    const confirmedMs = yield* this.sizeCuts.confirm(this.#pending?.order.sizeCutMs);
+    const scope = this.#scope(retention.timeAt(confirmedMs));
     const parts = yield* this.#survey.run(this.#vnode, scope);
     const order = this.#validOrder();
     if (order === undefined) return;
-    // A newer order may have arrived during the survey.
-    const sizeCut = Math.min(surveyedCut, this.#sizeCutOf(order));
-    if (sizeCut === -Infinity) this.#sizeCuts.clear();
-    else this.#sizeCuts.note(sizeCut, this.#vnode.appliedVersion, order.holds);
+    // A newer order may have arrived meanwhile.
+    const cut = retention.timeAt(Math.min(confirmedMs, order.sizeCutMs ?? -Infinity));
+    const heldCuts = cut === -Infinity ? undefined : this.unreadRows.lower(cut, order.holds);
     const expiries = new Map<number, SchemaExpiry>();
     const limits = new Map<number, RemovalLimit>();
     for (const [uid, oldest] of oldestBySchema(parts)) {
       const schema = meta.schema(uid);
       if (schema === undefined) continue;
       const expiry = this.#expiryOf(schema, oldest);
-      expiries.set(uid, expiry);
       const byKeep = this.#limitOf(uid, expiry, order, parts);
-      const isSpared = sizeCut === -Infinity || isStateTableName(schema.name);
-      const bySize = isSpared
-        ? -Infinity
-        : this.#sizeCuts.allowed(uid, sizeCut, order.holds, parts);
-      limits.set(uid, bySize > byKeep.before ? { before: bySize, overdueBefore: bySize } : byKeep);
+      const ownCut = isStateTableName(schema.name) ? -Infinity : (heldCuts?.get(uid) ?? cut);
+      const isCut = ownCut > Math.max(byKeep.before, oldest);
+      expiries.set(uid, isCut ? this.#withCut(schema, expiry, ownCut, order, parts) : expiry);
+      limits.set(uid, isCut ? this.#limitOfCut(schema, ownCut, order) : byKeep);
     }
     const plan = planRemoval(parts, limits, this.#span, scope.database);
-    const deletes = this.#deletesOf(plan);
+    const deletes = deletesOf(plan, limits, { meta, precision: options.precision });
     if (retention.hidesRows) {
       retention.log([...this.#expiryChanges(expiries, plan), ...deletes], plan.partitions);
     } else {
@@ -141,12 +155,33 @@ export class Remover {
     }
     forgetRemoved(parts, plan.removedBefore, limits);
     this.#pending = undefined;
+    if (plan.removedBefore.size === 0) return;
+    this.removals++;
+    // The next cut needs a new measurement.
+    this.sizeCuts.clear();
   }
 
-  /** The stored time before which `max_size` wants rows removed, or -Infinity. */
-  #sizeCutOf(order: RemovalOrder | undefined): number {
-    const { retention } = this.#vnode;
-    return retention.timeAt(Math.min(order?.sizeCutMs ?? -Infinity, retention.nowMs));
+  #limitOfCut(schema: MetaSchema, cut: number, { holds }: RemovalOrder): RemovalLimit {
+    const limit = { before: cut, overdueBefore: cut };
+    if (this.#vnode.featureLevel < Level.measuredCuts) return limit;
+    return { ...limit, spared: this.openLoads.sparedBy(cut, schema, holds) };
+  }
+
+  /** Notes the newest write that a cut reaches, so that a pipe can tell whether it had sent those rows. */
+  #withCut(
+    { uid }: MetaSchema,
+    expiry: SchemaExpiry,
+    cut: number,
+    order: RemovalOrder,
+    parts: readonly SurveyedPart[],
+  ): SchemaExpiry {
+    const { featureLevel, appliedVersion } = this.#vnode;
+    if (featureLevel < Level.measuredCuts) return expiry;
+    let version = expiry.lastCut?.version ?? 0;
+    for (const part of parts)
+      if ((part.oldest.get(uid) ?? Infinity) < cut)
+        version = Math.max(version, Math.min(part.version, appliedVersion));
+    return { ...expiry, lastCut: { version, atMs: order.nowMs } };
   }
 
   #scope(sizeCut: number): SurveyScope {
@@ -202,35 +237,25 @@ export class Remover {
     return { before, lastUnread, overdueBefore: retention.timeAt(beforeMs - slackMs) };
   }
 
-  #deletesOf({ deletes }: RemovalPlan): Change[] {
-    const { meta, options } = this.#vnode;
-    return Array.from(deletes, ([uid, { from, before }]) => ({
-      kind: 'deleteRows',
-      uid,
-      isStable: meta.schema(uid)!.isSupertable,
-      from,
-      to: options.precision === 'ns' ? nextTime(before, -1) : before - 1,
-    }));
-  }
-
   /** The changes that bring each schema's expiry up to date. */
   #expiryChanges(expiries: ReadonlyMap<number, SchemaExpiry>, plan: RemovalPlan): Change[] {
     const { meta, retention } = this.#vnode;
     const changes: Change[] = [];
     for (const { uid, expiry: stored } of meta.schemas()) {
-      const { days: noticedDays, sinceMs } = expiries.get(uid) ?? stored;
+      const noticed = expiries.get(uid) ?? stored;
       // After a raise, the earlier `keep` needs a new grace period.
-      const days = Math.max(noticedDays, retention.keepDays(uid));
+      const days = Math.max(noticed.days, retention.keepDays(uid));
       const removedBefore = Math.max(
         retention.removedBefore(uid),
         plan.removedBefore.get(uid) ?? -Infinity,
       );
       if (
         days !== stored.days ||
-        sinceMs !== stored.sinceMs ||
+        noticed.sinceMs !== stored.sinceMs ||
+        noticed.lastCut !== stored.lastCut ||
         removedBefore !== stored.removedBefore
       )
-        changes.push({ kind: 'setExpiry', uid, expiry: { days, sinceMs, removedBefore } });
+        changes.push({ kind: 'setExpiry', uid, expiry: { ...noticed, days, removedBefore } });
     }
     // The changes include the estimates for earlier removals.
     if (changes.length > 0 && !meta.tracksRemovals) changes.push({ kind: 'trackRemovals' });

@@ -6,8 +6,8 @@
 import { ByteReader, ByteWriter, CorruptionError } from '@tdnode/common';
 import { decodeChanges } from '@tdnode/contracts';
 import type { RetentionClockState } from '@tdnode/tsdb';
-import { RecordType } from '../record-type.ts';
-import { replayWrite, type ReplayTarget } from '../replay-record.ts';
+import { deleteRows } from '../delete-rows.ts';
+import type { ReplayTarget } from '../replay-record.ts';
 
 /** The content of a retention record. */
 export interface RetentionRecord {
@@ -56,6 +56,9 @@ export function applyRetention(
   store.time = time;
   if (partitions.length > 0) store.removePartitions(version, partitions);
   if (changes === undefined) return;
-  replayWrite(target, { version, type: RecordType.change, payload: changes });
-  if (decodeChanges(changes).some(({ kind }) => kind === 'deleteRows')) store.makeFlushDue();
+  // Unlike a client's deletes, these make no state of a rollup outdated, so `recentChanges` is not told.
+  const decoded = decodeChanges(changes);
+  target.metaStore.apply(version, changes, decoded);
+  deleteRows(target, version, decoded);
+  if (decoded.some(({ kind }) => kind === 'deleteRows')) store.makeFlushDue();
 }

@@ -1,64 +1,110 @@
-import type { RemovalOrder } from '@tdnode/contracts';
-import type { SurveyedPart } from './row-survey.ts';
+import { isStateTableName, timeArithmetic } from '@tdnode/common';
+import type { RowBin } from '@tdnode/contracts';
+import type { IsRemovable } from '@tdnode/tsdb';
+import type { Meta } from '../meta/meta.ts';
+import type { Retention, RetentionHost } from './retention.ts';
 
-/** A cut that was ordered when the vnode was at `version`. */
-interface NotedCut {
-  readonly before: number;
-  readonly version: number;
+/** The mnode orders its cut at once. An older offer may describe rows that have changed since. */
+const OFFER_LIFE_MS = 30_000;
+/** A cut may take this fraction of the vnode's share more than the bins have said, since those are samples. */
+const SLACK_SHARE = 1 / 50;
+/** The search for a smaller cut ends at this fraction of what it may take. The next round takes the rest. */
+const NEAR_SHARE = 0.9;
+
+/** The parts of a vnode that `SizeCuts` uses. */
+export interface CutHost extends Pick<RetentionHost, 'clock' | 'options' | 'meta' | 'store'> {
+  readonly retention: Pick<Retention, 'nowMs' | 'timeAt'>;
 }
 
-/** Bounds the memory while a continuous query is stuck. Leaving cuts out only delays their removal. */
-const MAX_NOTED_CUTS = 64;
+/** The bins that the mnode was last sent. */
+interface Offer {
+  readonly bins: readonly RowBin[];
+  /** Monotonic ms. */
+  readonly until: number;
+}
 
 /**
- * Lowers the cuts that `max_size` orders, so that continuous queries lose no row that they still
- * need. All times are stored times.
+ * Confirms the cuts that `max_size` orders. The mnode chooses a cut from the bins that this vnode has
+ * *offered*, which take all rows of a block to be equally large. Before any row goes, the vnode
+ * measures what the cut would free, and moves the cut back if that is more than the bins have said.
  *
- * A query needs the rows of its pending windows, and those that it has not read from the feed. But
- * a device with a wrong clock may send old rows without end, and must not stop all removal. So a
- * cut waits only for the rows that had arrived when it was ordered.
- *
- * For example, a cut at 12:00 is ordered at version 500. A query has read up to version 400, and
- * the oldest row that it has not read is from 11:00. So only rows before 11:00 are removed. Once it
- * has read past version 500, unread rows do not lower this cut, however old they are.
+ * For example, the bins have 6 MB before 12:00. But the oldest rows have long texts, so that a cut at
+ * 12:00 would free 40 MB. The vnode cuts at 11:10 instead, which frees 6 MB.
  */
 export class SizeCuts {
-  /** Oldest first. */
-  #noted: NotedCut[] = [];
+  readonly #vnode: CutHost;
+  #offer: Offer | undefined;
+
+  constructor(vnode: CutHost) {
+    this.#vnode = vnode;
+  }
+
+  offer(bins: readonly RowBin[]): void {
+    this.#offer = { bins, until: this.#vnode.clock.monotonic() + OFFER_LIFE_MS };
+  }
+
+  /** Called when the offer has been used, or the options or files have changed. */
+  clear(): void {
+    this.#offer = undefined;
+  }
 
   /**
-   * Records the cut of an order. Of the cuts whose versions all queries have read past, only the
-   * latest is kept.
+   * Returns the time in ms before which rows may go for an ordered cut. That is -Infinity without an
+   * offer, since the mnode has then chosen the cut without this vnode's rows. Throws CorruptionError.
    */
-  note(before: number, version: number, holds: RemovalOrder['holds']): void {
-    const isRead = (cut: NotedCut): boolean => holds.every(({ offset }) => cut.version < offset);
-    this.#noted = this.#noted.slice(Math.max(0, this.#noted.findLastIndex(isRead)));
-    const isLater = before > (this.#noted.at(-1)?.before ?? -Infinity);
-    if (isLater && this.#noted.length < MAX_NOTED_CUTS) this.#noted.push({ before, version });
+  *confirm(orderedMs: number | undefined): Generator<void, number> {
+    const { clock, options, retention } = this.#vnode;
+    const offer = this.#offer;
+    if (orderedMs === undefined || offer === undefined || clock.monotonic() > offer.until)
+      return -Infinity;
+    const cutMs = Math.min(orderedMs, retention.nowMs);
+    const bins = offer.bins.filter(({ lastMs }) => lastMs < cutMs);
+    const offeredBytes = bins.reduce((sum, bin) => sum + bin.removableBytes, 0);
+    const allowedBytes = offeredBytes + (options.sizeShare ?? 0) * SLACK_SHARE;
+    if ((yield* this.#freedBefore(cutMs, allowedBytes)) <= allowedBytes) return cutMs;
+    return yield* this.#searchBefore(cutMs, bins, allowedBytes);
   }
 
-  /** Called when the orders no longer have a cut. */
-  clear(): void {
-    this.#noted = [];
-  }
-
-  /** Returns the time before which the rows of the schema `uid` may go. */
-  allowed(
-    uid: number,
-    cut: number,
-    holds: RemovalOrder['holds'],
-    parts: readonly SurveyedPart[],
-  ): number {
-    let before = cut;
-    for (const { uid: heldUid, from, offset } of holds) {
-      if (heldUid !== uid) continue;
-      let oldestUnread = Infinity;
-      for (const { version, oldest } of parts)
-        if (version >= offset) oldestUnread = Math.min(oldestUnread, oldest.get(uid) ?? Infinity);
-      const waitedFor =
-        this.#noted.findLast(({ version }) => version < offset)?.before ?? -Infinity;
-      before = Math.min(before, from, Math.max(oldestUnread, waitedFor));
+  /** Bisects the times before a cut that frees too much, until one frees nearly what is allowed. */
+  *#searchBefore(
+    cutMs: number,
+    bins: readonly RowBin[],
+    allowedBytes: number,
+  ): Generator<void, number> {
+    const { options, store } = this.#vnode;
+    const oldest = store.segments.reduce((min, { info }) => Math.min(min, info.tsFirst), Infinity);
+    let lowMs = Math.floor(timeArithmetic(options.precision).toMs(oldest));
+    let highMs = cutMs;
+    let confirmedMs = -Infinity;
+    while (highMs - lowMs > 1) {
+      // The bins follow the rows, which may fill only a tiny part of the time between the bounds.
+      const between = bins.filter(({ lastMs }) => lastMs > lowMs && lastMs < highMs);
+      const middleMs = between[between.length >> 1]?.lastMs ?? Math.floor((lowMs + highMs) / 2);
+      const bytes = yield* this.#freedBefore(middleMs, allowedBytes);
+      if (bytes > allowedBytes) {
+        highMs = middleMs;
+        continue;
+      }
+      lowMs = middleMs;
+      confirmedMs = middleMs;
+      if (bytes >= allowedBytes * NEAR_SHARE) break;
     }
-    return before;
+    return confirmedMs;
   }
+
+  #freedBefore(ms: number, enough: number): Generator<void, number> {
+    const { meta, store, retention } = this.#vnode;
+    return store.oldest.freedBefore(retention.timeAt(ms), removableIn(meta), enough);
+  }
+}
+
+/** The limit spares the states of rollups, and the rows of dropped and moved tables do not count. */
+export function removableIn(meta: Meta): IsRemovable {
+  return (tid) => {
+    const schema = meta.schemaOf(tid);
+    if (schema === undefined || isStateTableName(schema.name)) return false;
+    const { hidden, moved } = meta.marks;
+    const uid = meta.tables.uid(tid);
+    return !hidden.has(uid) && !hidden.has(schema.uid) && !moved.has(uid);
+  };
 }
