@@ -36,6 +36,8 @@ import { Store } from './store.ts';
 
 const RUNS_FACTOR = process.env['TDNODE_FULL'] === '1' ? 10 : 1;
 
+/** Under a size limit, a store prunes the rows that other files have replaced. */
+const LIMITED = { sizeShare: 1024 ** 2 };
 const TIDS = 4;
 const BASE = 18_000 * DAY;
 const FIRST_TYPES = [
@@ -477,15 +479,19 @@ function run(model: StoreModel, op: Operation, held: Reading[]): void {
 }
 
 test.each([
-  [0, 'final', Infinity],
-  [1, 'final', Infinity],
-  [2, 'final', Infinity],
-  [0, 'undone', 0],
-  [1, 'undone', 0],
-  [2, 'undone', 0],
+  [0, 'final', Infinity, {}],
+  [1, 'final', Infinity, {}],
+  [2, 'final', Infinity, {}],
+  [0, 'undone', 0, {}],
+  [1, 'undone', 0, {}],
+  [2, 'undone', 0, {}],
+  [0, 'pruned', Infinity, LIMITED],
+  [1, 'pruned', Infinity, LIMITED],
+  [2, 'pruned', Infinity, LIMITED],
+  [2, 'pruned and undone', 0, LIMITED],
 ])(
   'update %i, writes are %s: reads like a plain map of rows',
-  async (update, _, flushPermittedVersion) => {
+  async (update, _, flushPermittedVersion, options) => {
     let compactions = 0;
     await fc.assert(
       fc.property(
@@ -500,7 +506,7 @@ test.each([
           const model = new StoreModel(
             fs,
             new ManualClock(BASE),
-            { ...testOptions, update },
+            { ...testOptions, ...options, update },
             columns,
           );
           const held: Reading[] = [];
