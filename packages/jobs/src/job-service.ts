@@ -89,7 +89,7 @@ class LeaderJobs implements JobService {
     const altered = await alterDatabase(context, statement, session);
     if (!splits) return altered;
     const run: NewJob['run'] = (job) => splitUntil(this.#context, job, { name, count });
-    const started = await this.#start(statement, session, { databases: [name], run });
+    const started = this.#start(statement, session, { databases: [name], run });
     return withWarnings(started, [altered.warning]);
   }
 

@@ -22,6 +22,8 @@ test.each([
   ['states that take most of it', [vgroup([[0, 90], ...even(40)])], 16, true],
   ['tables that take all of it', [vgroup(even(20), { otherBytes: 100 })], undefined, true],
   ['all rows in one ms', [vgroup([60]), vgroup([60])], undefined, true],
+  ['an oldest ms that has a third of the rows', [vgroup([34, ...even(68)])], undefined, true],
+  ['such an ms after a few older rows', [vgroup([1, 1, 1, 34, ...even(65)])], 3, false],
   ['only states before the newest rows', [vgroup([[0, 90], 30])], undefined, true],
 ])('a limit of 100 with %s', (_, vgroups, beforeMs, isExhausted) => {
   expect(chooseCut(100, vgroups, Infinity)).toEqual({ beforeMs, isExhausted });

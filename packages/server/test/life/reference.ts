@@ -12,6 +12,7 @@ export const WRITTEN_DAYS = 3;
 
 /** With this value of the option `update`, a NULL does not replace a stored value. */
 const MERGING_UPDATE = 2;
+const TICKS_MS: Record<string, number> = { "'ms'": 1, "'us'": 1e-3, "'ns'": 1e-6 };
 
 /** Both ends are included. */
 export interface Span {
@@ -82,6 +83,8 @@ export class Reference {
   /** The database's option. */
   update: number;
   replicas: number;
+  /** The step of the database's precision. */
+  readonly tickMs: number;
   /** The time before which `max_size` may have removed rows. */
   cut = -Infinity;
   wasRestored = false;
@@ -96,9 +99,10 @@ export class Reference {
 
   readonly #began: number;
 
-  constructor(now: number, update: number, replicas: number) {
-    this.update = update;
-    this.replicas = replicas;
+  constructor(now: number, { update, replica, precision }: Record<string, number | string>) {
+    this.update = Number(update);
+    this.replicas = Number(replica);
+    this.tickMs = TICKS_MS[precision]!;
     this.now = now;
     this.#began = now;
   }

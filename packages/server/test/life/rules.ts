@@ -78,7 +78,7 @@ export const RULES = {
   expiryReachesNeighbours: {
     manual: [STREAMS, "If the window's first rows expire or are deleted"],
     licence: ({ reach, reference }) =>
-      reach !== undefined && reference.hasExpired && reach.from < reference.keptFrom && 'earlier',
+      reach !== undefined && reference.hasExpired && reach.from < reference.keptFrom && 'partial',
   },
   intervalsKeepTheirPartition: {
     manual: [STREAMS, 'for its new partition in the'],
@@ -103,6 +103,9 @@ export const RULES = {
   shortagesEndUndos: { manual: ['operate/disks.md', 'Undos, dropped objects and retained WAL'] },
   shortagesEndFeeds: {
     manual: ['automate/topics.md', 'The retained WAL is discarded when the disk is nearly full'],
+  },
+  cutsTakeWholeTimes: {
+    manual: ['automate/retention.md', 'all rows of one millisecond or none'],
   },
   statusShowsLastError: {
     manual: ['reference/statuses.md', 'until the query moves or its dnode restarts'],

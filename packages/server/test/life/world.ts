@@ -77,8 +77,7 @@ export class World {
     };
     const disks = { walSegmentBytes: WAL_SEGMENT_BYTES, hasSlowDisks: true };
     this.#start = start;
-    const { update, replica } = start.options;
-    this.reference = new Reference(now, Number(update), Number(replica));
+    this.reference = new Reference(now, start.options);
     const load = { seed: start.seed, replicas: start.loadReplicas, now };
     this.load = new Load((text, dice) => this.requests.sendLoad(text, dice), load);
     this.cluster = new LocalCluster({ clock, settings, ...disks });
@@ -195,9 +194,9 @@ export class World {
     return pause(this.#start.statusInterval * 1000 + REPORT_MS);
   }
 
-  /** Repeats a check while an `expect` in it fails, for up to `CATCH_UP_MS`. */
-  async settle<T>(check: () => Promise<T>): Promise<T> {
-    const deadline = performance.now() + CATCH_UP_MS;
+  /** Repeats a check while an `expect` in it fails, for up to `CATCH_UP_MS` and `extraMs`. */
+  async settle<T>(check: () => Promise<T>, extraMs = 0): Promise<T> {
+    const deadline = performance.now() + CATCH_UP_MS + extraMs;
     for (let pauseMs = ROUND_MS / 8; ; pauseMs = Math.min(ROUND_MS, 2 * pauseMs)) {
       try {
         return await check();

@@ -5,7 +5,7 @@ import type { SegmentFile } from '../manifest/segment-file.ts';
 import type { FlushedTombstones } from '../manifest/tombstones.ts';
 import { LoadingReader } from '../prefetch/loading-reader.ts';
 import type { SegmentInfo } from '../segment/segment-types.ts';
-import { runsOfPage } from '../segment/table-runs.ts';
+import { runsOfPage, type StoredRun } from '../segment/table-runs.ts';
 import { RowMatcher } from './shared-rows.ts';
 
 /** The runs to compare between two yields. */
@@ -82,19 +82,25 @@ function* findRivals(
     if (near.length === 0) continue;
     for (const run of runsOfPage(yield* own.page(number))) {
       for (const other of near) {
-        if (!undecided.has(other)) continue;
-        for (const otherRun of yield* matcher.overlapping(run, other)) {
-          if ((yield* matcher.match(run, other, otherRun)).count === 0) continue;
-          undecided.delete(other);
-          rivals.push(other.file.entry.seq);
-          break;
-        }
+        if (!undecided.has(other) || !(yield* sharesRow(matcher, run, other))) continue;
+        undecided.delete(other);
+        rivals.push(other.file.entry.seq);
       }
       if (run.block.tidLast === run.tid) run.block.evictDecoded();
       if (++compared % STEP_RUNS === 0) yield;
     }
   }
   return rivals;
+}
+
+function* sharesRow(
+  matcher: RowMatcher,
+  run: StoredRun,
+  other: LoadingReader,
+): Generator<void, boolean> {
+  for (const otherRun of yield* matcher.overlapping(run, other))
+    if ((yield* matcher.match(run, other, otherRun)).count > 0) return true;
+  return false;
 }
 
 function overlap(a: Bounds, b: Bounds): boolean {

@@ -65,7 +65,7 @@ export interface MeterHost extends Pick<SpaceRules, 'columnsOf'> {
   isLimited(): boolean;
   policy(): DuplicatePolicy;
   comp(): Compression;
-  onCorruption(error: CorruptionError): void;
+  readonly onCorruption: (error: CorruptionError) => void;
   /** Called after a pass that has measured a file. */
   onMeasured(): void;
 }

@@ -69,6 +69,13 @@ import { VnodeSlots } from './vnode-slots.ts';
 import { EngineSpace } from './engine-space.ts';
 import { findUnlistedTags, readTagValues } from '../tag-values.ts';
 
+type RetentionCall =
+  | 'oldestRows'
+  | 'cutSchemas'
+  | 'expiredTables'
+  | 'removeExpired'
+  | 'removedBefore';
+
 /** The length of one time slice of queries. */
 const SLICE_MS = 5;
 /**
@@ -263,6 +270,7 @@ export class Engine {
   #newHandlers(): EngineHandlers {
     return {
       ...this.#images.handlers(),
+      ...this.#retentionHandlers(),
       tids: ({ vgId, uids }) =>
         this.#withLease(vgId, ({ meta }) => Uint32Array.from(uids, (uid) => meta.tables.find(uid))),
       tags: ({ vgId, uid }) =>
@@ -281,17 +289,6 @@ export class Engine {
         this.#withLease(query.vgId, ({ tagHistory }) => tagHistory.hasLeft(query)),
       diskUsage: ({ vgId, lastSplit }) =>
         this.#withLease(vgId, () => measureDiskUsage(() => this.#leaderVnode(vgId), lastSplit)),
-      oldestRows: ({ vgId, bytes }) => {
-        const current = (): Vnode => this.#leaderVnode(vgId);
-        const wake = (): void => {
-          current().hasWork = true;
-          this.#slots.markActive(vgId);
-          this.#schedule();
-        };
-        return this.#withLease(vgId, () => findOldestRows({ current, wake }, bytes));
-      },
-      cutSchemas: (search) =>
-        this.#withLease(search.vgId, (vnode) => findCutSchemas(vnode, search)),
       tableLoads: ({ vgId, uids }) =>
         this.#withLease(vgId, () => measureTableLoads(() => this.#leaderVnode(vgId), uids)),
       stats: ({ vgId }) => this.#wokenVnode(vgId).stats(),
@@ -301,20 +298,9 @@ export class Engine {
       },
       catalog: ({ vgId, withTables }) =>
         this.#withLease(vgId, ({ meta }) => meta.catalog(withTables)),
-      expiredTables: (request) =>
-        this.#withLease(request.vgId, (vnode) => expiredTables(vnode, request)),
-      removeExpired: (order) =>
-        this.#withLease(order.vgId, ({ remover }) => {
-          remover.order(order);
-          this.#slots.markActive(order.vgId);
-        }),
       flush: (request) => this.#flush(request),
       rowRanges: ({ vgId, uids, tagIds }) =>
         this.#withLease(vgId, (vnode) => rowRanges(vnode, uids, tagIds)),
-      removedBefore: ({ vgId, schemaUids }) =>
-        this.#withLease(vgId, ({ retention }) =>
-          schemaUids.map((uid) => retention.removedBefore(uid)),
-        ),
       undoRows: (request) =>
         this.#withLease(request.vgId, (vnode) =>
           readUndoRows(vnode, this.#services.place.fs, request),
@@ -336,6 +322,33 @@ export class Engine {
       handOver: () => this.#replication.handOver(),
       ping: () => {},
       close: () => this.#close(),
+    };
+  }
+
+  #retentionHandlers(): Pick<EngineHandlers, RetentionCall> {
+    return {
+      oldestRows: ({ vgId, bytes }) => {
+        const current = (): Vnode => this.#leaderVnode(vgId);
+        const wake = (): void => {
+          current().hasWork = true;
+          this.#slots.markActive(vgId);
+          this.#schedule();
+        };
+        return this.#withLease(vgId, () => findOldestRows({ current, wake }, bytes));
+      },
+      cutSchemas: (search) =>
+        this.#withLease(search.vgId, (vnode) => findCutSchemas(vnode, search)),
+      expiredTables: (request) =>
+        this.#withLease(request.vgId, (vnode) => expiredTables(vnode, request)),
+      removeExpired: (order) =>
+        this.#withLease(order.vgId, ({ remover }) => {
+          remover.order(order);
+          this.#slots.markActive(order.vgId);
+        }),
+      removedBefore: ({ vgId, schemaUids }) =>
+        this.#withLease(vgId, ({ retention }) =>
+          schemaUids.map((uid) => retention.removedBefore(uid)),
+        ),
     };
   }
 

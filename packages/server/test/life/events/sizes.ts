@@ -2,6 +2,7 @@
  * A `max_size` that matters. Each event sets one for a while, and ends with the limit that was drawn
  * for the database. So the reference knows of each cut before the next event.
  */
+import { OPEN_LOAD_MS } from '@tdnode/contracts';
 import { expectEqualReplicas, pause, type Dice } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { expectContents } from '../contents.ts';
@@ -46,6 +47,12 @@ async function weightOf(world: World): Promise<number> {
   return Number(weight ?? 0);
 }
 
+/** The most padding that the rows of one time have. */
+async function heaviestTimeOf(world: World): Promise<number> {
+  const weights = await world.read('select sum(length(pad)) from m group by ts');
+  return Math.max(0, ...weights.map(([weight]) => Number(weight)));
+}
+
 /** The row of `show sizes`. */
 export async function sizeOf(world: World, db: string): Promise<Record<string, unknown>> {
   return (await world.list('show sizes')).find(({ database }) => database === db)!;
@@ -73,7 +80,13 @@ async function untilCut(world: World, limit: number): Promise<void> {
   const { reference } = world;
   await world.run('flush database d');
   await world.untilReported();
-  await world.settle(async () => expect((await sizeOf(world, 'd'))['note']).toBe(''));
+  const maxBytes = limit + (await heaviestTimeOf(world));
+  await world.settle(async () => {
+    const { bytes, note } = await sizeOf(world, 'd');
+    // Follows the rule `cutsTakeWholeTimes`.
+    if (Number(bytes) > maxBytes || !/only its newest|yet to compute/u.test(String(note)))
+      expect(note).toBe('');
+  }, OPEN_LOAD_MS);
   await pause(CUT_MS);
   const keptFrom = Number((await sizeOf(world, 'd'))['kept_from']);
   world.note(`the cut is at ${literal(keptFrom)}`);
@@ -82,7 +95,7 @@ async function untilCut(world: World, limit: number): Promise<void> {
   expect(weight, 'the bytes that the cut has left').toBeGreaterThan(
     LEAST_SHARE * limit - OVERHEAD_BYTES,
   );
-  expect(0.8 * weight, 'the bytes that the cut has left').toBeLessThan(limit);
+  expect(0.8 * weight, 'the bytes that the cut has left').toBeLessThan(maxBytes);
 }
 
 /** Sends heavy rows for a day before the cut on which the table has no row, as a device does after an outage. */

@@ -117,7 +117,7 @@ export class StreamCheck {
 
   #select(): void {
     const { cut, value, isClosed, days } = this.#meaning;
-    const { live, now } = this.#reference;
+    const { live, now, tickMs } = this.#reference;
     for (const partition of new Set(live.map((table) => this.#partitionOf(table)))) {
       const rows = this.#rowsIn(partition);
       for (const window of cut(rows)) {
@@ -125,7 +125,9 @@ export class StreamCheck {
           this.#slotOf(partition, part.from).partial.add(value(part, rows));
         if (isClosed?.(window, now, rows) === false) continue;
         const slot = this.#slotOf(partition, window.from);
-        slot.selected = value(window, rows);
+        // An interval ends one tick before the next.
+        const to = days === undefined ? window.to : window.to + 1 - tickMs;
+        slot.selected = value({ ...window, to }, rows);
         slot.earlier.add(slot.selected);
       }
     }
