@@ -94,6 +94,8 @@ export class Reference {
   written: TableRow[] = [];
   readonly changes = new Set<Change>();
   readonly marks = new Set<Mark>();
+  /** An event with several changes calls these between them, so that the observers know each state. */
+  readonly watchers = new Set<() => void>();
   /** A column that no stored statement reads, so that it can be renamed and dropped. */
   readonly spare = { name: 'w', state: 'live' as Table['state'] };
 

@@ -3,6 +3,8 @@ import { DAY, type Row, type Span } from './reference.ts';
 
 export interface Window extends Span {
   readonly rows: readonly Row[];
+  /** Default: 1. */
+  readonly tickMs?: number;
 }
 
 export type Cutter = (rows: readonly Row[]) => Window[];
@@ -75,7 +77,9 @@ export function twa(window: Window, all: readonly Row[]): number {
   const { before, after } = neighboursOf(window, all);
   const points = [...window.rows];
   if (before !== undefined) points.unshift(between(before, points[0]!, window.from));
-  if (after !== undefined) points.push(between(points.at(-1)!, after, window.to));
+  // An interval ends one tick before the next.
+  const end = window.to + 1 - (window.tickMs ?? 1);
+  if (after !== undefined) points.push(between(points.at(-1)!, after, end));
   const length = points.at(-1)!.ts - points[0]!.ts;
   const area = sumOfSteps(points, (a, b) => ((a.v + b.v) / 2) * (b.ts - a.ts));
   return length === 0 ? points[0]!.v : area / length;

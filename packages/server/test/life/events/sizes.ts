@@ -100,7 +100,8 @@ async function untilCut(world: World, limit: number): Promise<void> {
 
 /** Sends heavy rows for a day before the cut on which the table has no row, as a device does after an outage. */
 async function sendBacklog(world: World, limit: number, dice: Dice): Promise<void> {
-  const { live, cut, expiredBefore } = world.reference;
+  const { live, cut, expiredBefore, watchers } = world.reference;
+  for (const watch of watchers) watch();
   const day = cut - (cut % DAY) - DAY;
   const hasRows = ({ rows }: Table): boolean => rows.keys().some((ts) => ts - (ts % DAY) === day);
   for (const table of day < expiredBefore ? [] : live.filter((one) => !hasRows(one))) {

@@ -58,6 +58,7 @@ export class StreamCheck {
   constructor(reference: Reference, meaning: StreamMeaning) {
     this.#reference = reference;
     this.#meaning = meaning;
+    reference.watchers.add(() => this.#select());
   }
 
   /** Each row has a partition, a window's start and a result. */
@@ -125,9 +126,7 @@ export class StreamCheck {
           this.#slotOf(partition, part.from).partial.add(value(part, rows));
         if (isClosed?.(window, now, rows) === false) continue;
         const slot = this.#slotOf(partition, window.from);
-        // An interval ends one tick before the next.
-        const to = days === undefined ? window.to : window.to + 1 - tickMs;
-        slot.selected = value({ ...window, to }, rows);
+        slot.selected = value({ ...window, tickMs }, rows);
         slot.earlier.add(slot.selected);
       }
     }
