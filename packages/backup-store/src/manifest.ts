@@ -35,15 +35,21 @@ export interface StoredFile extends ImageFile {
   readonly objects: readonly ObjectRef[];
 }
 
-/** One backup of one database. It is written last, so a backup exists only when it is complete. */
-export interface DatabaseBackup extends Listed {
-  readonly id: string;
-  readonly db: string;
+/** Who took a backup, and when. */
+export interface Taken {
   readonly clusterId: string;
-  /** See `databaseId`. Release 0.2.0 wrote none. */
-  readonly dbId?: string;
   /** When the snapshots and the catalog had been taken: the earliest time to which this backup can be restored. */
   readonly takenAt: number;
+  /** Higher than that of any earlier backup of this cluster. Omitted below feature level 41. */
+  readonly serial?: number | undefined;
+}
+
+/** One backup of one database. It is written last, so a backup exists only when it is complete. */
+export interface DatabaseBackup extends Taken, Listed {
+  readonly id: string;
+  readonly db: string;
+  /** See `databaseId`. Release 0.2.0 wrote none. */
+  readonly dbId?: string;
   /** The snapshots have all that was acknowledged before this time. Omitted below feature level 37. */
   readonly beganAt?: number;
   /** Set if the previous archive has records that the database had lost, as in a takeover. */
@@ -66,10 +72,8 @@ export interface DatabaseBackup extends Listed {
 }
 
 /** A backup of the whole cluster. Each of its databases has a backup with the same id. */
-export interface ClusterBackup extends Listed {
+export interface ClusterBackup extends Taken, Listed {
   readonly id: string;
-  readonly clusterId: string;
-  readonly takenAt: number;
   readonly databases: readonly string[];
   /** The mnode records of users, grants and tokens. */
   readonly users: ObjectRef;
@@ -101,6 +105,8 @@ export interface WalIndex {
   readonly reach?: ArchiveReach;
   /** Set if a drop or a rename of the database was waiting for this step. */
   readonly isLast?: boolean;
+  /** The last step so far that has found the clock set back. The times of earlier steps may be too late. */
+  readonly setBackSeq?: number | undefined;
   readonly chunks: readonly WalChunk[];
   /** The last archived version of each vgroup, and of the mnode as vgroup 1. */
   readonly positions: Readonly<Record<number, number>>;
@@ -124,7 +130,7 @@ export interface Lifetime {
 /** Which databases a cluster had at any time since it began to archive its WAL. */
 export interface Timeline extends Listed {
   readonly clusterId: string;
-  /** It is rewritten at each change, and with each cluster backup. */
+  /** It is rewritten at each change, and with each cluster backup. This time rises even if the clock is set back. */
   readonly writtenAt: number;
   readonly lifetimes: readonly Lifetime[];
 }

@@ -31,7 +31,7 @@ export async function pruneBackups(
   const clusters = (await repository.clusterBackups()).filter(isOwn);
   const oldClusters = expired(clusters, cutoff);
   for (const old of oldClusters) await store.remove([repository.keyOf(old), old.users.key], signal);
-  const inUse = new Set(clusters.slice(oldClusters.length).map(({ id }) => id));
+  const inUse = new Set(clusters.filter((one) => !oldClusters.includes(one)).map(({ id }) => id));
   const backups = (await repository.databaseBackups(db)).filter(isOwn);
   const old = expired(backups, cutoff).filter(({ id }) => !inUse.has(id));
   const manifests = old.map((backup) => repository.keyOf(backup));
@@ -53,7 +53,8 @@ export async function pruneBackups(
  */
 function expired<T extends { readonly takenAt: number }>(backups: T[], cutoff: number): T[] {
   const start = backups.findLastIndex(({ takenAt }) => takenAt <= cutoff);
-  return backups.slice(0, Math.max(0, start));
+  // That one may be recent, with the time of a clock that was behind.
+  return backups.slice(0, Math.max(0, start)).filter(({ takenAt }) => takenAt <= cutoff);
 }
 
 async function unusedObjects(

@@ -14,6 +14,7 @@ import type {
   WalIndex,
 } from './manifest.ts';
 import { damagedObject, isDamage, type ByteRange, type ObjectStore } from './object-store.ts';
+import { inOrder } from './order.ts';
 
 const FORMAT = 1;
 /** Files are read in pieces of this size. */
@@ -73,13 +74,12 @@ export class Repository {
     onDamaged?: (error: unknown) => void,
   ): Promise<DatabaseBackup[]> {
     const prefix = db === undefined ? 'databases/' : `databases/${keyPart(db)}/`;
-    const backups = await this.#manifests<DatabaseBackup>(prefix, onDamaged);
-    return backups.sort((a, b) => a.takenAt - b.takenAt);
+    return inOrder(await this.#manifests<DatabaseBackup>(prefix, onDamaged));
   }
 
   /** Returns the cluster backups, oldest first. */
-  clusterBackups(onDamaged?: (error: unknown) => void): Promise<ClusterBackup[]> {
-    return this.#manifests('clusters/', onDamaged);
+  async clusterBackups(onDamaged?: (error: unknown) => void): Promise<ClusterBackup[]> {
+    return inOrder(await this.#manifests<ClusterBackup>('clusters/', onDamaged));
   }
 
   async #manifests<T>(prefix: string, onDamaged?: (error: unknown) => void): Promise<T[]> {

@@ -32,6 +32,7 @@ export type {
 export type * from './records/users.ts';
 export type * from './records/vgroups.ts';
 export { serveFallbacks, withFallbacks } from './release-0.2/fallbacks.ts';
+export { RecordType, unknownRecord } from './record-type.ts';
 export * from './service.ts';
 export * from './services/catalog.ts';
 export type { SizeCut } from './records/databases.ts';

@@ -305,6 +305,8 @@ export const Level = {
   // Release 0.8.0
   /** A cut of `max_size` spares the windows that are being loaded, and pipes can ask what it has taken. */
   measuredCuts: 41,
+  /** A backup has a `serial`, so its order does not depend on clocks. */
+  backupSerials: 41,
 } as const;
 
 /** The highest level that this build supports. */

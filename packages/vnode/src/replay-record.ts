@@ -3,7 +3,7 @@
  * (`Seed`).
  */
 import { readGroups, readMark, readSubmit, type PayloadGroup } from '@tdnode/common';
-import { decodeChanges, encodeChanges } from '@tdnode/contracts';
+import { RecordType, decodeChanges, encodeChanges, unknownRecord } from '@tdnode/contracts';
 import type { Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
 import { deleteRows } from './delete-rows.ts';
@@ -11,7 +11,6 @@ import type { RecentChanges } from './feed/recent-changes.ts';
 import type { MetaStore } from './meta/meta-store.ts';
 import type { Meta } from './meta/meta.ts';
 import type { TagHistory } from './permitted-tables.ts';
-import { RecordType, unknownRecord } from './record-type.ts';
 import { tidsOfGroup } from './submit-check.ts';
 import type { UndoLog } from './undo/undo-log.ts';
 

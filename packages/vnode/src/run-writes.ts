@@ -23,12 +23,18 @@ import {
   trailerOf,
   reportIfBug,
 } from '@tdnode/common';
-import { Level, changeList, decodeChanges, encodeChanges, type Change } from '@tdnode/contracts';
+import {
+  Level,
+  RecordType,
+  changeList,
+  decodeChanges,
+  encodeChanges,
+  type Change,
+} from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES } from '@tdnode/wal';
 import { checkCorrection } from './correction.ts';
 import type { EarlierSubmits } from './duplicates/duplicates.ts';
 import type { Meta } from './meta/meta.ts';
-import { RecordType } from './record-type.ts';
 import { applyChanges, replayWrite } from './replay-record.ts';
 import { checkGroup, checkTags, checkTimes, type TimeBounds } from './submit-check.ts';
 import { payloadOf, type CheckedSubmit, type VnodeWrite } from './vnode-write.ts';

@@ -13,6 +13,7 @@ import {
 } from '@tdnode/common';
 import {
   BUILD_LEVEL,
+  RecordType,
   RedirectError,
   encodeChanges,
   type VnodeConfig,
@@ -36,7 +37,6 @@ import type { MetaLoader } from './meta/meta-loader.ts';
 import type { MetaStore } from './meta/meta-store.ts';
 import { TagHistory } from './permitted-tables.ts';
 import { RecentWrites } from './recent-writes.ts';
-import { RecordType } from './record-type.ts';
 import { replayWrite } from './replay-record.ts';
 import { finishInstall, stagingFolder } from './replication/install.ts';
 import { durabilityOf, openReplica, type ReplicationServices } from './replication/open-replica.ts';

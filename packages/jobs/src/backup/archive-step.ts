@@ -59,6 +59,8 @@ export interface Archive {
   /** The `through` of the last index. */
   through: number;
   indexedAt: number;
+  /** See `WalIndex.setBackSeq`. */
+  setBackSeq?: number | undefined;
 }
 
 /**
@@ -99,6 +101,7 @@ export async function resumeArchive(
     reach: reachOf(last),
     through: last.through,
     indexedAt: reachOf(last).time,
+    setBackSeq: last.setBackSeq,
   };
 }
 
@@ -205,8 +208,10 @@ export class ArchiveStep {
       ? ends
       : new Map([...archive.drained].filter(([vgId, change]) => ends.get(vgId) === change));
     const reach = this.#reachAt(now);
+    if (now < archive.reach.time) archive.setBackSeq = archive.seq;
     const isDue =
       kind !== 'regular' ||
+      archive.setBackSeq === archive.seq ||
       now - archive.indexedAt >= IDLE_INDEX_MS ||
       Object.keys(reach.behind).length !== Object.keys(archive.reach.behind).length ||
       [...drained].some(([vgId, change]) => archive.drained.get(vgId) !== change);
@@ -228,8 +233,9 @@ export class ArchiveStep {
     // Rows cannot be restored without the catalog of their time.
     if (this.#unfinished.has(MNODE_VGID)) return before;
     const behind: Record<number, number> = {};
-    for (const vgId of this.#unfinished) behind[vgId] = before.behind[vgId] ?? before.time;
-    return { time: Math.max(now, before.time), behind };
+    for (const vgId of this.#unfinished)
+      behind[vgId] = Math.min(now, before.behind[vgId] ?? before.time);
+    return { time: now, behind };
   }
 
   async #putIndex(kind: StepKind, reach: ArchiveReach, drained: Archive['drained']): Promise<void> {
@@ -242,6 +248,7 @@ export class ArchiveStep {
       seq: archive.seq,
       through: Math.min(reach.time, ...ends),
       ...(levelInForce(sdb.state) >= Level.vgroupRestores && details),
+      setBackSeq: archive.setBackSeq,
       chunks: this.#chunks,
       positions: Object.fromEntries(this.#positions),
       proofs: Object.fromEntries(this.#proofs),

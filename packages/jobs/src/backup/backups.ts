@@ -4,6 +4,7 @@ import {
   backupId,
   databaseId,
   pruneBackups,
+  type ClusterBackup,
   type DatabaseBackup,
   type ObjectStore,
 } from '@tdnode/backup-store';
@@ -15,8 +16,10 @@ import {
   errorMessageOf,
   type Clock,
 } from '@tdnode/common';
+import { Level } from '@tdnode/contracts';
 import {
   encodeBatch,
+  levelInForce,
   shownDatabases,
   stateOf,
   userRecords,
@@ -43,6 +46,7 @@ interface TargetContents {
   /** The ids of the databases that have a backup under any name. */
   readonly savedIds: Set<DatabaseBackup['dbId']>;
   clusterTakenAt: number;
+  lastSerial: number;
   readonly archives: Archives | undefined;
 }
 
@@ -95,7 +99,9 @@ export class Backups {
   /** Returns the backup ages of the existing databases that have a backup. */
   ages(): BackupAge[] {
     const { newest = [], archives } = this.#known ?? {};
-    const secondsSince = (time: number): number => (this.#context.clock.now() - time) / 1000;
+    // A time in the future comes from a wrong clock, and must not pass for a recent one.
+    const secondsSince = (time: number): number =>
+      Math.abs(this.#context.clock.now() - time) / 1000;
     const { clusterId, dbs } = stateOf(this.#context);
     // A backup of a dropped database does not protect the new one that has its name.
     const isOfCurrent = (name: string, { dbId }: DatabaseBackup): boolean => {
@@ -108,7 +114,7 @@ export class Backups {
       .map(([db, { takenAt }]) => ({
         db,
         backupSeconds: secondsSince(takenAt),
-        restoreSeconds: secondsSince(Math.max(takenAt, archives?.through(db) ?? 0)),
+        restoreSeconds: Math.min(secondsSince(takenAt), secondsSince(archives?.through(db) ?? 0)),
       }));
   }
 
@@ -174,7 +180,9 @@ export class Backups {
     const { clusterId } = stateOf(context);
     const id = backupId(context.clock.now(), clusterId);
     const send = (bytes: number): Promise<void> => this.#rate.take(bytes, job.signal);
-    const order = { id, job, repository, archives: known.archives, send, isForArchive };
+    const hasSerials = levelInForce(stateOf(context)) >= Level.backupSerials;
+    const serial = hasSerials ? ++known.lastSerial : undefined;
+    const order = { id, serial, job, repository, archives: known.archives, send, isForArchive };
     const taken: DatabaseBackup[] = [];
     const failures = new Map<string, unknown>();
     const names =
@@ -201,22 +209,25 @@ export class Backups {
     }
     const databases = taken.map(({ db }) => db);
     if (name === undefined && failures.size === 0)
-      known.clusterTakenAt = await this.#putCluster(repository, id, databases);
+      known.clusterTakenAt = await this.#putCluster(repository, { id, serial, databases });
     for (const db of databases) await this.#prune(repository, db);
     if (failures.size > 0) throw incomplete(databases, failures);
     const sent = taken.reduce((sum, { sentBytes }) => sum + sentBytes, 0);
     return `backup ${id} of ${name ?? `${taken.length} databases and the users`}: ${sent} new bytes sent`;
   }
 
-  async #putCluster(repository: Repository, id: string, databases: string[]): Promise<number> {
+  async #putCluster(
+    repository: Repository,
+    backup: Pick<ClusterBackup, 'id' | 'serial' | 'databases'>,
+  ): Promise<number> {
     const { clusterId, users: all, settings: stored } = stateOf(this.#context);
     const settings = stored?.values.map(({ name, value }) => ({ name, value }));
     const records = encodeBatch([...all.values()].flatMap(userRecords));
     await this.#context.sdb.settled();
-    const users = await repository.putBytes(`clusters/${id}.users`, records);
+    const users = await repository.putBytes(`clusters/${backup.id}.users`, records);
     const takenAt = Math.ceil(this.#context.clock.now());
     await this.#known?.archives?.timeline.update(true);
-    await repository.putManifest({ id, clusterId, takenAt, databases, users, settings });
+    await repository.putManifest({ ...backup, clusterId, takenAt, users, settings });
     return takenAt;
   }
 
@@ -259,7 +270,8 @@ export class Backups {
     this.#isTargetUnset = store === undefined;
     if (store === undefined && intervalMs === 0 && walIntervalMs === 0) return;
     const { archives, clusterTakenAt, newest, savedIds } = await this.#load();
-    if (intervalMs > 0 && clock.now() - clusterTakenAt >= intervalMs)
+    // A clock that was far ahead for the last backup must not stop the schedule.
+    if (intervalMs > 0 && Math.abs(clock.now() - clusterTakenAt) >= intervalMs)
       this.#startAutomatic(undefined);
     if (archives === undefined || clock.monotonic() < this.#archivedAt + walIntervalMs) return;
     this.#archivedAt = clock.monotonic();
@@ -338,6 +350,7 @@ export class Backups {
       newest,
       savedIds,
       clusterTakenAt: clusters.at(-1)?.takenAt ?? 0,
+      lastSerial: Math.max(backups.at(-1)?.serial ?? 0, clusters.at(-1)?.serial ?? 0),
       archives,
     });
   }

@@ -133,15 +133,10 @@ function fittingTime(backups: readonly DatabaseBackup[], until: Until): readonly
   return requested.length > 0 ? requested : backups;
 }
 
-/** The newest backup of each group, oldest first. */
-function newestBy<T extends { readonly takenAt: number }>(
-  backups: readonly T[],
-  groupOf: (backup: T) => string,
-): T[] {
-  const byTime = (a: T, b: T): number => a.takenAt - b.takenAt;
-  return [...new Map(backups.toSorted(byTime).map((one) => [groupOf(one), one])).values()].sort(
-    byTime,
-  );
+/** The newest backup of each group. Both lists are oldest first. */
+function newestBy<T>(backups: readonly T[], groupOf: (backup: T) => string): T[] {
+  const newest = new Set(new Map(backups.map((one) => [groupOf(one), one])).values());
+  return backups.filter((one) => newest.has(one));
 }
 
 /** A manifest of release 0.2.0 has no database id, but its catalog gives it. */

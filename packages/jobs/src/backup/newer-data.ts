@@ -1,6 +1,7 @@
 /** What a restore lacks, and where that is. */
 import {
   Repository,
+  compareBackups,
   databaseId,
   isDamage,
   type DatabaseBackup,
@@ -65,7 +66,7 @@ function afterThePoint(context: Context, point: RestorePoint, beganAt: number): 
   if (until !== undefined && time < until)
     remarks.push(`later writes to ${db}, made while that backup was taken, may be missing`);
   const writtenAt = lastArchivedWrite(backup, chain.lastIndex);
-  if (writtenAt > time)
+  if (writtenAt > (until === undefined ? 0 : time))
     remarks.push(
       `the archive of ${db} has later changes, up to ${timeText(writtenAt)}, which until 'latest' restores`,
     );
@@ -82,8 +83,8 @@ function afterTheArchive(
   const reachesDrop = chain.lastIndex?.isLast === true;
   if (backup.clusterId !== clusterId)
     return reachesDrop ? [] : [`its cluster may have written more to ${db} after that time`];
-  // The job has begun with a step of the archive.
-  if (backup.wal !== undefined && time >= beganAt - 1) return [];
+  // The job has begun with a step of the archive. One with a future time is older, from a wrong clock.
+  if (backup.wal !== undefined && time >= beganAt - 1 && time <= context.clock.now()) return [];
   const renamed = [...dbs.values()].find(
     (one) => one.name !== db && databaseId(clusterId, one) === backup.dbId,
   );
@@ -108,9 +109,12 @@ function lastArchivedWrite({ vgroups }: DatabaseBackup, index: WalIndex | undefi
   return Math.max(0, ...times);
 }
 
-function laterBackup({ backup, time }: RestorePoint, own: readonly DatabaseBackup[]): string[] {
+function laterBackup(point: RestorePoint, own: readonly DatabaseBackup[]): string[] {
+  const { backup, until, time } = point;
   const newest = own.at(-1);
-  if (newest === undefined || newest.takenAt <= Math.max(time, backup.takenAt)) return [];
+  if (newest === undefined || compareBackups(newest, backup) <= 0) return [];
+  const isInArchive = newest.wal !== undefined && newest.wal.archive === backup.wal?.archive;
+  if (until !== undefined && isInArchive && newest.takenAt <= time) return [];
   return [`there is a later backup of ${backup.db}: '${newest.id}'`];
 }
 
@@ -144,7 +148,9 @@ async function abandonedWrites(
   { backup, db }: RestorePoint,
   own: readonly DatabaseBackup[],
 ): Promise<string[]> {
-  const history = own.filter(({ takenAt }) => db.created <= takenAt && takenAt <= backup.takenAt);
+  const history = own.filter(
+    (one) => db.created <= one.takenAt && compareBackups(one, backup) <= 0,
+  );
   const replaced = new Set(db.vgroups.map(({ marks }) => marks.replaces));
   const remarks: string[] = [];
   for (const [at, next] of history.slice(1).entries()) {

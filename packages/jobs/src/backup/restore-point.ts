@@ -9,7 +9,7 @@ import {
   type WalChunk,
 } from '@tdnode/backup-store';
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
-import type { VgroupMarks } from '@tdnode/contracts';
+import { RecordType, decodeChanges, type VgroupMarks } from '@tdnode/contracts';
 import {
   BatchReader,
   MNODE_VGID,
@@ -19,7 +19,7 @@ import {
   type DbState,
   type SdbState,
 } from '@tdnode/mnode';
-import { recordsIn } from '@tdnode/wal';
+import { recordsIn, type CopiedRecord } from '@tdnode/wal';
 import { isAbout } from './catalog-log.ts';
 
 /** Epoch ms, or the end of the archive. If undefined, the time of the backup. */
@@ -74,12 +74,39 @@ function coversSnapshots({ takenAt }: DatabaseBackup, { lastIndex, gaps }: Chain
   return (lastIndex?.through ?? 0) > takenAt && !gaps.some(({ after }) => after === takenAt);
 }
 
+/** The time up to which the archive is replayed, or undefined if the snapshots alone are restored. */
+function replayEndOf(backup: DatabaseBackup, chain: Chain, until: Until): number | undefined {
+  if (until === 'latest') return chain.lastIndex && reachOf(chain.lastIndex).time - 1;
+  if (until === undefined) return undefined;
+  return until > backup.takenAt || coversSnapshots(backup, chain) ? until : undefined;
+}
+
+/** The chunks of the steps that may have records up to a time. */
+async function chunksUntil(
+  repository: Repository,
+  { indexKeys, lastIndex }: Chain,
+  until: Until,
+): Promise<WalChunk[]> {
+  const chunks: WalChunk[] = [];
+  for (const key of indexKeys) {
+    const index = await repository.index(key);
+    chunks.push(...index.chunks);
+    // After the clock was set back, later steps have earlier times again.
+    const isTimeSure = index.seq >= (lastIndex?.setBackSeq ?? 0);
+    if (typeof until === 'number' && index.through > until && isTimeSure) break;
+  }
+  return chunks;
+}
+
 /** A database's catalog at one point in time, with access to its rows. */
 export class RestorePoint {
   readonly backup: DatabaseBackup;
   readonly chain: Chain;
   readonly until: Until;
-  /** Records written up to this time are included, except in a vgroup with an `earlyEndOf`. */
+  /**
+   * Records written up to this time are included, except in a vgroup with an `earlyEndOf`. For
+   * 'latest', so are all other archived records, whatever times their clocks gave them.
+   */
   readonly time: number;
   readonly db: DbState;
   readonly #repository: Repository;
@@ -104,23 +131,18 @@ export class RestorePoint {
           : 'and its WAL archive reach';
       throw outOfReach(backup.db, `backup ${backup.id} ${what} ${timeText(latest)}`);
     }
-    const time = until === 'latest' ? latest : (until ?? backup.takenAt);
+    const wanted = typeof until === 'number' ? until : backup.takenAt;
     // A damaged last index moves the end back, and 'latest' must not hide that.
-    const gaps = chain.gaps.filter(({ after }) => after < time || until === 'latest');
+    const gaps = chain.gaps.filter(({ after }) => after < wanted || until === 'latest');
     requireNoGap(backup, gaps, MNODE_VGID);
-    const chunks: WalChunk[] = [];
-    const usesWal =
-      until !== undefined && (time > backup.takenAt || coversSnapshots(backup, chain));
-    for (const key of usesWal ? chain.indexKeys : []) {
-      const index = await repository.index(key);
-      chunks.push(...index.chunks);
-      if (index.through > time) break;
-    }
+    const replayedTo = replayEndOf(backup, chain, until);
+    const chunks = replayedTo === undefined ? [] : await chunksUntil(repository, chain, until);
+    const time = replayedTo ?? backup.beganAt ?? wanted;
     const state = await scratchStateInSlices(decodeBatch(await repository.readAll(backup.catalog)));
     const point = new RestorePoint(
       repository,
       backup,
-      { chain, until, time: usesWal ? time : (backup.beganAt ?? time), chunks, gaps },
+      { chain, until, time, chunks, gaps },
       state.dbs.get(backup.db)!,
     );
     await point.#replayCatalog(state);
@@ -170,7 +192,8 @@ export class RestorePoint {
         for (const record of batches.read(payload).filter((one) => isAbout(one, this.db.name))) {
           if (record.kind === 'addVgroup') this.#known.add(record.vgId);
           if (record.kind === 'setMarks') this.#marks.set(record.vgId, record.marks);
-          if (time <= this.time && record.kind !== 'trimChanges') applyRecord(state, record);
+          const isWanted = this.until === 'latest' || time <= this.time;
+          if (isWanted && record.kind !== 'trimChanges') applyRecord(state, record);
           // A vgroup whose clock was behind may have rows with later columns; their ids must not be used again.
           const schema = record.kind === 'putSchema' && this.db.schemaByUid.get(record.uid);
           if (schema)
@@ -185,7 +208,8 @@ export class RestorePoint {
     const { backup, chain, time } = this;
     const archived = chain.lastIndex?.reach?.behind[vgId] ?? Infinity;
     const end = Math.max(archived - 1, backup.beganAt ?? backup.takenAt);
-    return end < time ? end : undefined;
+    const isEarly = this.until === 'latest' ? archived !== Infinity : end < time;
+    return isEarly ? end : undefined;
   }
 
   /**
@@ -251,7 +275,7 @@ export class RestorePoint {
         if (chunk.vgId !== vgId || chunk.to <= last || last >= to) continue;
         const bytes = await this.#repository.readAll(chunk);
         for (const record of recordsIn(bytes, chunk.key)) {
-          const isBeyond = to === Infinity ? record.time > this.time : record.version > to;
+          const isBeyond = to === Infinity ? this.#isBeyond(record) : record.version > to;
           if (!isBeyond) continue;
           yield bytes.subarray(0, record.offset);
           if (to === Infinity) return;
@@ -264,6 +288,21 @@ export class RestorePoint {
       }
       last++; // the version in which the new vgroup dropped the other tables
     }
+  }
+
+  /**
+   * Whether a vgroup's replay ends before a record. A step of the archive copies the catalog first, so
+   * the last one may have caught a later change of columns in a vgroup. The rows from there on
+   * would not fit the catalog. All of them were written after that step had begun.
+   */
+  #isBeyond({ type, time, payload }: CopiedRecord): boolean {
+    if (this.until !== 'latest') return time > this.time;
+    if (type !== RecordType.change) return false;
+    return decodeChanges(payload).some((change) => {
+      if (change.kind !== 'putSchema') return false;
+      const restored = this.db.schemaByUid.get(change.uid);
+      return restored !== undefined && change.schema.version > restored.schema.version;
+    });
   }
 
   #gap(vgId: number, version: number): TaosError {

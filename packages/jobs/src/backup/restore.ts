@@ -1,6 +1,8 @@
 /** `restore`: finds the restore points, builds all vgroups, and makes everything visible with one batch of records. */
 import {
   ChainChecker,
+  compareBackups,
+  databaseId,
   isDamage,
   type ClusterBackup,
   type DatabaseBackup,
@@ -172,7 +174,7 @@ async function refuseWithEarlierBackup(
   table: string,
 ): Promise<void> {
   const earlier = (await repository.databaseBackups(backup.db, () => undefined)).filter(
-    ({ clusterId, takenAt }) => clusterId === backup.clusterId && takenAt < backup.takenAt,
+    (one) => one.clusterId === backup.clusterId && compareBackups(one, backup) < 0,
   );
   const lastOfEach = new Map(earlier.map((one) => [one.wal?.archive ?? one.id, one]));
   for (const one of [...lastOfEach.values()].slice(-SEARCHED_BACKUPS).reverse())
@@ -370,10 +372,10 @@ async function databasesOf(
       remarks.push(`the databases are those of backup ${backup.id}; later ones are not known`);
     // The damaged manifests of databases that are not restored do not matter.
     const later = (await repository.databaseBackups(undefined, () => undefined)).filter(
-      ({ db, clusterId, takenAt }) =>
-        clusterId === backup.clusterId &&
-        takenAt > backup.takenAt &&
-        !backup.databases.includes(db),
+      (one) =>
+        one.clusterId === backup.clusterId &&
+        compareBackups(one, backup) > 0 &&
+        !backup.databases.includes(one.db),
     );
     for (const db of new Set(later.map((one) => one.db)))
       remarks.push(`${db} is not restored, because it has only later backups`);
@@ -387,10 +389,12 @@ async function databasesOf(
       (one) => one.created === created && one.to !== undefined && one.from < from,
     );
     const namedAt = earlier === undefined || earlier.db === db ? created : from;
+    // The clock may have been set back since the database was created.
+    const ownId = namedAt === created ? databaseId(backup.clusterId, { created }) : null;
     const isSaved = (await repository.databaseBackups(db)).some(
-      ({ clusterId, takenAt }) =>
+      ({ clusterId, dbId, takenAt }) =>
         clusterId === backup.clusterId &&
-        takenAt >= namedAt &&
+        (takenAt >= namedAt || dbId === ownId) &&
         (until === 'latest' || takenAt <= until),
     );
     if (isSaved) names.push(db);

@@ -36,6 +36,7 @@ const PIECE_BYTES = 256 * 1024;
 /** The parameters of one backup of one database. */
 export interface BackupRequest {
   readonly id: string;
+  readonly serial: number | undefined;
   readonly db: string;
   readonly job: Job;
   readonly isForArchive: boolean;
@@ -94,11 +95,12 @@ async function attemptBackup(
     const catalog = await upload.catalog(await runInSlices(records.encode()));
     const wal = archives && { wal: continued ?? { archive: archiveId, seq: 0 } };
     const { sentBytes } = upload;
-    const { isForArchive } = order;
+    const { serial, isForArchive } = order;
     const backup = {
       id,
       db: name,
       clusterId,
+      serial,
       isForArchive,
       ...taken,
       sentBytes,

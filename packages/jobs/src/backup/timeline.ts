@@ -36,6 +36,7 @@ export class TimelineWriter {
   #checkedAt = 0;
   /** What the target has. */
   #written: readonly Lifetime[] = [];
+  #writtenAt = 0;
   /** Never rejects. */
   #last: Promise<unknown> = Promise.resolve();
 
@@ -76,18 +77,17 @@ export class TimelineWriter {
     this.#checkedAt = now - 1;
     if (isWritten && !isForced) return;
     await sdb.settled();
-    await this.#repository.putTimeline({
-      clusterId: sdb.state.clusterId,
-      writtenAt: now,
-      lifetimes,
-    });
+    // The timeline with the highest time counts, so a clock that was set back must not decide it.
+    const writtenAt = (this.#writtenAt = Math.max(now, this.#writtenAt + 1));
+    await this.#repository.putTimeline({ clusterId: sdb.state.clusterId, writtenAt, lifetimes });
     this.#written = lifetimes;
   }
 
   async #load(): Promise<readonly Lifetime[]> {
     try {
       const stored = await this.#repository.timeline(stateOf(this.#context).clusterId);
-      this.#checkedAt = stored?.writtenAt ?? 0;
+      this.#writtenAt = stored?.writtenAt ?? 0;
+      this.#checkedAt = Math.min(this.#writtenAt, Math.floor(this.#context.clock.now()));
       return stored?.lifetimes ?? [];
     } catch (error) {
       if (!isDamage(error)) throw error;

@@ -1,7 +1,6 @@
 import { ErrorCode, InFlightMap, TaosError, type VgId } from '@tdnode/common';
-import type { WriteKind, WriteResult } from '@tdnode/contracts';
+import { RecordType, type WriteKind, type WriteResult } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
-import { RecordType } from '../record-type.ts';
 import { IncomingFrames } from './incoming-frames.ts';
 import type { EnginePort, Scheduler } from './port.ts';
 import {

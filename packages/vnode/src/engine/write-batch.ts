@@ -1,6 +1,6 @@
 import type { VgId } from '@tdnode/common';
+import { RecordType } from '@tdnode/contracts';
 import { recordBytes } from '@tdnode/wal';
-import { RecordType } from '../record-type.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
 import { LATER, toWire, type BatchResponse, type ToEngine, type WriteOutcome } from './protocol.ts';
 

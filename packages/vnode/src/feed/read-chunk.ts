@@ -1,8 +1,7 @@
 /** Reads a bounded run of final WAL records for the change feed. */
 import { readMark, readSubmit, type SubmitGroup } from '@tdnode/common';
-import { decodeChanges } from '@tdnode/contracts';
+import { RecordType, decodeChanges } from '@tdnode/contracts';
 import { verifiedRecordsIn, type CopiedRecord } from '@tdnode/wal';
-import { RecordType } from '../record-type.ts';
 import type { RecordProofs } from './record-proofs.ts';
 import type { RetainedLog } from './retained-log.ts';
 

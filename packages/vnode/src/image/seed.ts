@@ -11,14 +11,15 @@ import {
   type ResourcePool,
   type PayloadGroup,
 } from '@tdnode/common';
-import type {
-  FinishedSeed,
-  ImageFile,
-  SeedDigest,
-  SeedEnd,
-  SeedPiece,
-  SeedSelection,
-  SeedStart,
+import {
+  RecordType,
+  type FinishedSeed,
+  type ImageFile,
+  type SeedDigest,
+  type SeedEnd,
+  type SeedPiece,
+  type SeedSelection,
+  type SeedStart,
 } from '@tdnode/contracts';
 import { Store, type SegmentFormat } from '@tdnode/tsdb';
 import { FIRST_INTERNAL_TYPE, createEmptyLog, recordsIn } from '@tdnode/wal';
@@ -28,7 +29,6 @@ import type { FileOptions } from '../heal/open-files.ts';
 import type { MetaLoader } from '../meta/meta-loader.ts';
 import { MetaStore, loadMeta } from '../meta/meta-store.ts';
 import type { Meta } from '../meta/meta.ts';
-import { RecordType } from '../record-type.ts';
 import { replayWrite, type ReplayTarget } from '../replay-record.ts';
 import { applyRetention, decodeRetention } from '../retention/retention-record.ts';
 import { VNODE_FOLDERS } from '../vnode.ts';

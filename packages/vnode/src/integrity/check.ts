@@ -12,7 +12,7 @@ import {
   type FileSystem,
   type Precision,
 } from '@tdnode/common';
-import { decodeChanges, type Change } from '@tdnode/contracts';
+import { RecordType, decodeChanges, type Change } from '@tdnode/contracts';
 import { stateFileCorruption } from '@tdnode/sync';
 import { checkStore, type AffectedRows, type StoreDamage, type StoreFileCheck } from '@tdnode/tsdb';
 import { checkLog, firstLogVersion, logFindings, visitIntactRecords } from '@tdnode/wal';
@@ -20,7 +20,6 @@ import { readConfig } from '../engine/vnode-folder.ts';
 import { MetaLoader } from '../meta/meta-loader.ts';
 import { versionBeforeMetaLog } from '../meta/meta-store.ts';
 import type { Meta } from '../meta/meta.ts';
-import { RecordType } from '../record-type.ts';
 import { lostLogError, lostManifestError } from './lost-files.ts';
 import { replayLog } from './replay-log.ts';
 

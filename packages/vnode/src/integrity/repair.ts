@@ -8,7 +8,7 @@ import {
   type FileSystem,
   type RepairReport,
 } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/contracts';
+import { RecordType, type VnodeConfig } from '@tdnode/contracts';
 import { votersAndStandby, inspectReplica, replicas } from '@tdnode/sync';
 import { repairStore, storeSummary } from '@tdnode/tsdb';
 import {
@@ -22,7 +22,6 @@ import { CONFIG, readConfig, writeConfigFile } from '../engine/vnode-folder.ts';
 import { PARTS, rebuiltMark, removeRebuiltMark } from '../heal/open-files.ts';
 import { deletesIn } from '../heal/rebuild-manifest.ts';
 import { MetaStore, versionBeforeMetaLog } from '../meta/meta-store.ts';
-import { RecordType } from '../record-type.ts';
 import { replicationWithoutTransport } from '../replication/open-replica.ts';
 import { VNODE_FOLDERS, Vnode } from '../vnode.ts';
 import { RowRangeFormatter, checkVnode, readMeta, storeLossText } from './check.ts';

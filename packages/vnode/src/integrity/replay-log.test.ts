@@ -1,9 +1,9 @@
 /** `--check` and `--repair` must not report a vnode as healthy if its WAL cannot be replayed. */
 import { silentLogger, systemClock } from '@tdnode/common';
+import { RecordType } from '@tdnode/contracts';
 import { Log } from '@tdnode/wal';
 import { expect, test } from 'vitest';
 import { CONFIG, FOLDER, copyOf, makeExample, openExample } from '../../test/damaged-vnode.ts';
-import { RecordType } from '../record-type.ts';
 import { checkVnode } from './check.ts';
 import { repairVnode } from './repair.ts';
 

@@ -3,10 +3,9 @@
  * cannot be applied.
  */
 import { readSubmit, type FileFinding, type FileSystem } from '@tdnode/common';
-import { decodeChanges } from '@tdnode/contracts';
+import { RecordType, decodeChanges, unknownRecord } from '@tdnode/contracts';
 import { FIRST_INTERNAL_TYPE, visitIntactRecords, type LogRecord } from '@tdnode/wal';
 import type { MetaLoader } from '../meta/meta-loader.ts';
-import { RecordType, unknownRecord } from '../record-type.ts';
 import { decodeRetention } from '../retention/retention-record.ts';
 import { tidsOfGroup } from '../submit-check.ts';
 

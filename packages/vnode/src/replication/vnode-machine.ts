@@ -1,4 +1,5 @@
 import type { FileSystem, TaosError } from '@tdnode/common';
+import { RecordType } from '@tdnode/contracts';
 import type {
   KeptFile,
   RefillMachine,
@@ -8,7 +9,6 @@ import type {
   StateMachine,
 } from '@tdnode/sync';
 import type { LogRecord } from '@tdnode/wal';
-import { RecordType } from '../record-type.ts';
 import { installFiles, stagingFolder } from './install.ts';
 import { MetaLoad } from './meta-load.ts';
 import type { Store } from '@tdnode/tsdb';

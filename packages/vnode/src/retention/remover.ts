@@ -1,6 +1,7 @@
 import { MS_PER_DAY, errorMessageOf, isStateTableName } from '@tdnode/common';
 import {
   Level,
+  RecordType,
   encodeChanges,
   optionsHash,
   type Change,
@@ -10,7 +11,6 @@ import {
 import { PartitionSpan, type BackgroundSteps } from '@tdnode/tsdb';
 import type { RecentChanges } from '../feed/recent-changes.ts';
 import type { MetaSchema } from '../meta/meta.ts';
-import { RecordType } from '../record-type.ts';
 import { OpenLoads } from './open-loads.ts';
 import { OwnOrders } from './own-orders.ts';
 import { forgetRemoved, planRemoval, type RemovalLimit, type RemovalPlan } from './plan-removal.ts';

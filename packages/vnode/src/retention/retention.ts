@@ -5,11 +5,17 @@ import {
   type DbOptions,
   type Logger,
 } from '@tdnode/common';
-import { Level, encodeChanges, keepDaysOf, type Change, type VnodeConfig } from '@tdnode/contracts';
+import {
+  Level,
+  RecordType,
+  encodeChanges,
+  keepDaysOf,
+  type Change,
+  type VnodeConfig,
+} from '@tdnode/contracts';
 import type { Replica } from '@tdnode/sync';
 import { RetentionClock } from '@tdnode/tsdb';
 import { RECORD_HEADER_BYTES, recordBytes, type LogRecord } from '@tdnode/wal';
-import { RecordType } from '../record-type.ts';
 import type { ReplayTarget } from '../replay-record.ts';
 import { lastTimeOf, timeBounds, type TimeBounds } from '../submit-check.ts';
 import {

@@ -1,9 +1,8 @@
 /** Which tables, times and columns a record saves. */
-import type { Change } from '@tdnode/contracts';
+import { RecordType, type Change } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { A, B, METERS, PLAIN, PUMP, SCHEMA } from '../../test/sole-vnode.ts';
 import { UndoVnode } from '../../test/undo-vnode.ts';
-import { RecordType } from '../record-type.ts';
 import { payloadOf } from '../vnode-write.ts';
 
 const KEEP = { kind: 'keepDeleted', undoId: 1, rollups: [] } as const;
