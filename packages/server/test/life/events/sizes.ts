@@ -7,13 +7,13 @@ import { expectEqualReplicas, pause, type Dice } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { expectContents } from '../contents.ts';
 import { createPipe, verdictOf } from '../pipes.ts';
-import { DAY, ROW_STEP, type Table } from '../reference.ts';
+import { DAY, ROW_STEP, rowsOf, type Table } from '../reference.ts';
 import { MAX_PAD, literal, type World } from '../world.ts';
 import { stepClocks } from './clocks.ts';
 import { onTable, pickTime, writtenFrom, type LifeEvent } from './event.ts';
 import { FAULTS } from './faults.ts';
 import { UPKEEP, untilServing } from './upkeep.ts';
-import { burstOf, insert, randomText, send } from './writes.ts';
+import { HUGE, burstOf, insert, randomText, send } from './writes.ts';
 
 const KIB = 1024;
 /** More than the table definitions, the rollup's states and the files' indexes take. */
@@ -118,6 +118,8 @@ async function overfill(world: World, dice: Dice): Promise<void> {
   const from = writtenFrom(world);
   // A cut within today would leave no day to write.
   if (from >= now - (now % DAY)) return;
+  // Follows the rule `failedWindowsWait`: such a window keeps its rows from the cut.
+  if (rowsOf(live).some(({ v }) => v >= HUGE)) return;
   const before = await weightOf(world);
   const added = 1.5 * before + 4 * OVERHEAD_BYTES;
   const limit = 0.7 * (before + added);

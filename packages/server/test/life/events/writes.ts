@@ -6,7 +6,7 @@ import { MAX_PAD, literal, type World } from '../world.ts';
 import { onTable, pickSpan, pickTable, pickTime } from './event.ts';
 
 /** Its square overflows a BIGINT. */
-const HUGE = 4_000_000_000;
+export const HUGE = 4_000_000_000;
 const BURST_BYTES = 8000;
 /** The printable characters after the single quote. */
 const FIRST_CHARACTER = 40;
