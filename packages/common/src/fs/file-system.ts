@@ -18,7 +18,10 @@ export interface FileHandle {
   read(into: Uint8Array, position: number): number;
   size(): number;
   truncate(size: number): void;
-  /** Makes the data and the size durable. */
+  /**
+   * Makes the data and the size durable. If it fails, the unsynced bytes stay readable, but no
+   * later sync saves them, not even in another process, unless they are written again.
+   */
   sync(): void;
   /**
    * Like `sync`, but on another thread. `done` is called from the event loop, unless the handle has

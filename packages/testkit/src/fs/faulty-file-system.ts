@@ -1,5 +1,5 @@
 import type { FileHandle, FileSystem, OpenMode } from '@tdnode/common';
-import { fileError } from './memory-file-system.ts';
+import { MemoryFileHandle, fileError } from './memory-file-system.ts';
 
 /** Thrown by every call after the simulated crash. */
 export class CrashError extends Error {
@@ -51,7 +51,8 @@ interface ArmedFault {
  *
  * Reads from open files are neither counted nor failed until the crash, after which every call
  * throws CrashError. The operation at which the crash occurs is not executed; partial effects are
- * modelled by the underlying file system (`MemoryFileSystem.crash`).
+ * modelled by the underlying file system (`MemoryFileSystem.crash`). On that file system, the bytes
+ * of a failed sync stay readable but never become durable, as on Linux.
  */
 export class FaultyFileSystem implements FileSystem {
   readonly #inner: FileSystem;
@@ -195,14 +196,21 @@ class FaultyFileHandle implements FileHandle {
   }
 
   #syncLater(done: (error: Error | undefined) => void): void {
-    let failure: Error | undefined;
+    const inner = this.#inner;
+    const failure = this.#failureOf('syncLater');
+    if (inner instanceof MemoryFileHandle) inner.syncLaterWith(failure, done);
+    else inner.syncLater!((error) => done(failure ?? error));
+  }
+
+  /** Counts a sync, and returns the error with which it is to fail. Throws CrashError. */
+  #failureOf(operation: 'sync' | 'syncLater'): Error | undefined {
     try {
-      this.#owner.step('syncLater', this.#path);
+      this.#owner.step(operation, this.#path);
+      return undefined;
     } catch (error) {
       if (error instanceof CrashError) throw error;
-      failure = error as Error;
+      return error as Error;
     }
-    this.#inner.syncLater!((error) => done(failure ?? error));
   }
 
   write(bytes: Uint8Array, position: number): void {
@@ -237,8 +245,11 @@ class FaultyFileHandle implements FileHandle {
   }
 
   sync(): void {
-    this.#owner.step('sync', this.#path);
-    this.#inner.sync();
+    const inner = this.#inner;
+    const failure = this.#failureOf('sync');
+    if (failure === undefined) return inner.sync();
+    if (inner instanceof MemoryFileHandle) inner.inode.failSync();
+    throw failure;
   }
 
   close(): void {

@@ -3,11 +3,26 @@ import type { Random } from '@tdnode/common';
 /** The unit in which unsynced data is kept or lost. */
 const PAGE_BYTES = 4096;
 
+/** The bytes from `from` up to, but not including, `to`. */
+interface Range {
+  from: number;
+  to: number;
+}
+
+/** The two ways in which a background sync can end. */
+export interface RunningSync {
+  /** Makes the bytes as of its start durable, unless a later sync has ended first. */
+  succeed(): void;
+  /** Like `Inode.failSync`, for the bytes that it was to write. */
+  fail(): void;
+}
+
 /**
  * The content of one `MemoryFileSystem` file, both as programs see it and as it is on the simulated
  * disk.
  *
- * Invariant: outside [dirtyFrom, dirtyTo), the two are equal up to the shorter size.
+ * Invariant: outside [dirtyFrom, dirtyTo) and the abandoned ranges, the two are equal up to the
+ * shorter size.
  */
 export class Inode {
   #bytes = new Uint8Array(256);
@@ -18,7 +33,9 @@ export class Inode {
   #dirtyFrom = Infinity;
   #dirtyTo = 0;
   /** For each sync in progress, oldest first, the range modified since it began. */
-  #syncing: { from: number; to: number }[] = [];
+  #syncing: Range[] = [];
+  /** The ranges whose sync has failed, and that have not been modified since. */
+  #abandoned: Range[] = [];
 
   /** Creates an inode whose bytes are all durable. */
   static durable(bytes: Uint8Array): Inode {
@@ -35,6 +52,11 @@ export class Inode {
   /** A view of the bytes as of the last sync. */
   onDisk(): Uint8Array {
     return this.#durable.subarray(0, this.#durableSize);
+  }
+
+  /** The bytes that the disk has once the system has written all that it still means to write. */
+  writtenBack(): Uint8Array {
+    return this.#withoutAbandoned(this.visible().slice());
   }
 
   write(bytes: Uint8Array, position: number): void {
@@ -60,7 +82,9 @@ export class Inode {
   }
 
   sync(): void {
-    if (this.#size > this.#durable.length) {
+    if (this.#abandoned.length > 0) {
+      this.#durable = this.writtenBack();
+    } else if (this.#size > this.#durable.length) {
       this.#durable = new Uint8Array(this.#bytes);
     } else if (this.#dirtyFrom < this.#dirtyTo) {
       const changed = this.#bytes.subarray(this.#dirtyFrom, Math.min(this.#dirtyTo, this.#size));
@@ -73,21 +97,36 @@ export class Inode {
   }
 
   /**
-   * Starts a background sync. The returned function completes it, after which the bytes as of its
-   * start, or newer ones, are durable.
+   * Does what Linux does when a sync fails: it marks the unsynced bytes as written. They stay
+   * readable, and later syncs succeed, but they reach the disk only if they are written again.
+   * Linux tracks whole pages. Tracking bytes is stricter, and lets small files show the effect.
    */
-  beginSync(): () => void {
+  failSync(): void {
+    this.#abandon([{ from: this.#dirtyFrom, to: this.#dirtyTo }]);
+  }
+
+  /** Starts a background sync. */
+  beginSync(): RunningSync {
     const bytes = this.visible().slice();
+    const dirty = { from: this.#dirtyFrom, to: this.#dirtyTo };
     const since = { from: Infinity, to: 0 };
     this.#syncing.push(since);
-    return () => {
-      const index = this.#syncing.indexOf(since);
-      if (index < 0) return;
-      this.#syncing.splice(0, index + 1);
-      this.#durable = bytes;
-      this.#durableSize = bytes.length;
-      this.#dirtyFrom = since.from;
-      this.#dirtyTo = since.to;
+    return {
+      succeed: () => {
+        const index = this.#syncing.indexOf(since);
+        if (index < 0) return;
+        this.#syncing.splice(0, index + 1);
+        this.#durable = this.#withoutAbandoned(bytes);
+        this.#durableSize = bytes.length;
+        this.#dirtyFrom = since.from;
+        this.#dirtyTo = since.to;
+      },
+      fail: () => {
+        const index = this.#syncing.indexOf(since);
+        if (index < 0) return;
+        this.#syncing.splice(index, 1);
+        this.#abandon(without(dirty, since));
+      },
     };
   }
 
@@ -100,6 +139,7 @@ export class Inode {
     this.#dirtyFrom = Infinity;
     this.#dirtyTo = 0;
     this.#syncing = [];
+    this.#abandoned = [];
   }
 
   /**
@@ -107,7 +147,7 @@ export class Inode {
    * the size is anywhere between the old and the new.
    */
   torn(random: Random): Uint8Array {
-    const now = this.visible();
+    const now = this.writtenBack();
     const before = this.onDisk();
     const size = tornSize(before.length, now.length, random);
     const result = new Uint8Array(size);
@@ -123,7 +163,22 @@ export class Inode {
     return result;
   }
 
+  #abandon(ranges: readonly Range[]): void {
+    this.#abandoned.push(...ranges.filter(({ from, to }) => from < to));
+  }
+
+  /** Overwrites the abandoned ranges of `bytes` with what the disk has there, or with zeros. */
+  #withoutAbandoned(bytes: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> {
+    for (const { from, to } of this.#abandoned) {
+      const part = bytes.subarray(from, to).fill(0);
+      part.set(this.onDisk().subarray(from, from + part.length));
+    }
+    return bytes;
+  }
+
   #touch(from: number, to: number): void {
+    if (this.#abandoned.length > 0)
+      this.#abandoned = this.#abandoned.flatMap((range) => without(range, { from, to }));
     this.#dirtyFrom = Math.min(this.#dirtyFrom, from);
     this.#dirtyTo = Math.max(this.#dirtyTo, to);
     for (const since of this.#syncing) {
@@ -131,6 +186,14 @@ export class Inode {
       since.to = Math.max(since.to, to);
     }
   }
+}
+
+/** The parts of `range` that lie outside `other`. */
+function without(range: Range, other: Range): Range[] {
+  if (other.from >= other.to) return [range];
+  const before = { from: range.from, to: Math.min(range.to, other.from) };
+  const after = { from: Math.max(range.from, other.to), to: range.to };
+  return [before, after].filter(({ from, to }) => from < to);
 }
 
 function tornSize(before: number, now: number, random: Random): number {

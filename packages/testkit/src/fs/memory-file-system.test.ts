@@ -136,3 +136,33 @@ test('a faulty file system injects errors, short writes and a permanent crash', 
   expect(() => handle.sync()).toThrow(CrashError);
   expect(() => fs.readFile('/f')).toThrow(CrashError);
 });
+
+test.each(['sync', 'syncLater'])(
+  'the bytes of a failed %s stay readable, and are durable only once they are written again',
+  (call) => {
+    const disk = new MemoryFileSystem();
+    disk.later = (work) => work();
+    const fs = new FaultyFileSystem(disk);
+    const handle = fs.open('/f', 'create');
+    const afterPowerFailure = (data: 'drop' | 'keep'): string =>
+      text(disk.crash({ data, names: 'keep' }).readFile('/f')).replaceAll('\0', '.');
+    handle.write(bytes('old'), 0);
+    handle.sync();
+    handle.write(bytes('DFAIL'), 2);
+    fs.fail({ operation: 'sync', code: 'EIO' });
+    const errors: unknown[] = [];
+    if (call === 'sync') expect(() => handle.sync()).toThrow('EIO');
+    else handle.syncLater!((error) => errors.push(error));
+    expect(errors.map(String)).toEqual(call === 'sync' ? [] : [expect.stringContaining('EIO')]);
+    handle.write(bytes('new'), 7);
+    expect(afterPowerFailure('keep')).toBe('old....new');
+    handle.sync();
+    expect([text(fs.readFile('/f')), afterPowerFailure('drop')]).toEqual([
+      'olDFAILnew',
+      'old....new',
+    ]);
+    handle.write(bytes('AI'), 4);
+    handle.syncLater!(() => {});
+    expect(afterPowerFailure('drop')).toBe('old.AI.new');
+  },
+);

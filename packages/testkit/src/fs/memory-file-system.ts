@@ -30,6 +30,7 @@ interface NameOperation {
  * builds the file system that a machine would find after a power failure:
  * - Unsynced bytes are dropped, kept, or (`random`) kept page by page, in any order and possibly
  *   torn.
+ * - Bytes whose sync has failed are lost, whatever the fate (see `Inode.failSync`).
  * - Unsynced names are undone, kept, or (`random`) kept one by one.
  *
  * A folder's own name belongs to its parent, so without `syncFolder(parent)` the whole folder may
@@ -285,7 +286,8 @@ interface HandleOwner {
   readonly later: ((work: () => void) => void) | undefined;
 }
 
-class MemoryFileHandle implements FileHandle {
+/** An open file of a `MemoryFileSystem`. */
+export class MemoryFileHandle implements FileHandle {
   readonly inode: Inode;
   readonly #writable: boolean;
   readonly #owner: HandleOwner;
@@ -297,15 +299,17 @@ class MemoryFileHandle implements FileHandle {
     this.#writable = writable;
     this.#owner = owner;
     const { later } = owner;
-    if (later !== undefined) this.syncLater = (done) => this.#syncLater(done, later);
+    if (later !== undefined) this.syncLater = (done) => this.syncLaterWith(undefined, done);
   }
 
-  #syncLater(done: (error: Error | undefined) => void, later: (work: () => void) => void): void {
+  /** Runs a background sync, which fails with `error` if there is one. */
+  syncLaterWith(error: Error | undefined, done: (error: Error | undefined) => void): void {
     this.#check(false);
-    const end = this.inode.beginSync();
-    later(() => {
-      end();
-      if (!this.#closed) done(undefined);
+    const sync = this.inode.beginSync();
+    this.#owner.later!(() => {
+      if (error === undefined) sync.succeed();
+      else sync.fail();
+      if (!this.#closed) done(error);
     });
   }
 
@@ -370,7 +374,7 @@ function survives(fate: Fate, random: Random | undefined): boolean {
 
 function crashedBytes(inode: Inode, options: CrashOptions): Uint8Array {
   if (options.data === 'random') return inode.torn(options.random!);
-  return options.data === 'keep' ? inode.visible() : inode.onDisk();
+  return options.data === 'keep' ? inode.writtenBack() : inode.onDisk();
 }
 
 /**
