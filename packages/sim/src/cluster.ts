@@ -214,6 +214,15 @@ export class Cluster {
       this.crash(node, downMs * (0.5 + this.random.next()), 'power');
   }
 
+  /**
+   * Cuts a host's power, and restarts it after `downMs`. With `written` durability all hosts lose
+   * power, because the checkers know only what a blackout may lose.
+   */
+  cutPower(node: SimNode, downMs: number): void {
+    if (this.group.style.durability === 'written') this.blackout(downMs);
+    else this.crash(node, downMs, 'power');
+  }
+
   /** Picks a random element. */
   pick<T>(from: readonly T[]): T | undefined {
     return from[Math.floor(this.random.next() * from.length)];

@@ -29,6 +29,8 @@ const PAUSE_MS_MAX = 300;
 const SYNC_MS_MAX = 150;
 /** The paths that a full disk affects: WAL segments only, or all files. */
 const FULL_FOR = ['.log', ''] as const;
+/** The paths whose sync may fail: WAL and meta log segments, the state file, staged files, or any. */
+const UNSYNCABLE = ['.log', '.log', '/replica', '.part', ''] as const;
 const DAY_MS = 24 * 3600 * 1000;
 /** The maximum wall clock errors: a second, a day, a year. */
 const SKEWS_MS = [1000, DAY_MS, 365 * DAY_MS] as const;
@@ -84,7 +86,7 @@ export class Faults {
       { weight: 3, run: () => this.#storm() },
       { weight: 4, run: () => this.#stopWrites() },
       { weight: 5, run: (node) => this.#fillDisk(node) },
-      { weight: 2, run: (node) => node.failSync() },
+      { weight: 8, run: (node) => this.#failSync(node) },
       { weight: 3, run: (node) => this.#slowDisk(node) },
       { weight: 3, run: (node) => this.#setClock(node) },
       { weight: 2, run: () => cluster.blackout(drawDurationMs()) },
@@ -240,6 +242,21 @@ export class Faults {
     const { random } = this.#cluster;
     const times = 1 + Math.floor(random.next() ** 3 * 40);
     node.fillDisk(times, this.#cluster.pick(FULL_FOR)!);
+  }
+
+  /**
+   * Fails a sync, and starts a new process on the same page cache. The power fails only after that
+   * process has had time to acknowledge writes that lie behind the bytes of the failed sync.
+   */
+  #failSync(node: SimNode): void {
+    const cluster = this.#cluster;
+    node.failSync(cluster.pick(UNSYNCABLE)!);
+    cluster.queue.after(this.#drawDurationMs(), () => {
+      cluster.restart(node);
+      cluster.queue.after(this.#drawDurationMs(), () => {
+        if (this.#isOn) cluster.cutPower(node, this.#drawDurationMs());
+      });
+    });
   }
 
   #slowDisk(node: SimNode): void {

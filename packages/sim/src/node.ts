@@ -379,9 +379,9 @@ export class SimNode {
     if (pathPart === '') this.#faulty.fail({ ...fault, operation: 'create' });
   }
 
-  /** Fails the next WAL fsync, which leaves the contents on disk unknown. */
-  failSync(): void {
-    this.#faulty.fail({ operation: 'sync', code: 'EIO', pathPart: '.log' });
+  /** Fails the next fsync of a path that contains `pathPart`. Its bytes stay readable until a power failure. */
+  failSync(pathPart: string): void {
+    this.#faulty.fail({ operation: 'sync', code: 'EIO', pathPart });
   }
 
   /** Ends all disk, clock and snapshot faults. */
@@ -432,10 +432,7 @@ export class SimNode {
       work();
     } catch (error) {
       this.#services.trace?.(`${this.id} ${String(error)}`);
-      // Unsynced data may be lost after an I/O error.
-      if (isUnreadable(error))
-        this.#end(this.#services.style.durability === 'synced' ? 'power' : 'kill');
-      else if (error instanceof CrashError) this.#end('luck');
+      if (isUnreadable(error) || error instanceof CrashError) this.#end('luck');
       else if (this.replica?.isSuperseded === true)
         throw new CheckError(`replica ${this.id}: the others went on without what its files hold`);
       else if (error instanceof CorruptionError) this.#lose();

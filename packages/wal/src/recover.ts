@@ -104,19 +104,6 @@ export function recoverLog(
   return { segments: valid, lastVersion, knownSynced, lastTime, lastBytes };
 }
 
-/**
- * Syncs the recovered segments that are not known to be synced. A killed process may have left them
- * only in the page cache, and new records will state that they are synced.
- */
-export function syncRecovered(fs: FileSystem, folder: string, found: Recovered): void {
-  const { segments, knownSynced, lastVersion } = found;
-  for (const [i, { path }] of segments.entries()) {
-    const next = segments[i + 1]?.firstVersion ?? lastVersion + 1;
-    if (next - 1 > knownSynced) changeAndSync(fs.open(path, 'write'), () => {});
-  }
-  fs.syncFolder(folder);
-}
-
 /** The segment files of a folder, in order. */
 export function listSegments(fs: FileSystem, folder: string): SegmentInfo[] {
   const segments: SegmentInfo[] = [];

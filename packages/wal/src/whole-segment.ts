@@ -50,8 +50,7 @@ export function* writeWholeSegment(
   const handle = fs.open(unfinished, 'create');
   let isComplete = false;
   try {
-    const knownSynced = firstVersion - 1;
-    handle.write(writeSegmentHeader(firstVersion, knownSynced), 0);
+    handle.write(writeSegmentHeader(firstVersion, firstVersion - 1), 0);
     let bytes = SEGMENT_HEADER_BYTES;
     let syncedBytes = 0;
     for (const { type, payload } of records) {
@@ -59,6 +58,8 @@ export function* writeWholeSegment(
       record.set(payload, RECORD_HEADER_BYTES);
       const version = index.lastVersion + 1;
       const { length } = payload;
+      // The segment gets its name only once it is synced, so each record vouches for itself.
+      const knownSynced = version;
       writeRecordHeader(record, 0, { length, type, term: 0, version, knownSynced, time: 0 });
       handle.write(record, bytes);
       bytes += record.length;

@@ -6,7 +6,7 @@ import { ReplicaLog } from './replica-log.ts';
 import type { StateMachine } from './state-machine.ts';
 import {
   STATE_FILE,
-  loadState,
+  recoverState,
   saveState,
   type SnapshotMeta,
   type ReplicaState,
@@ -58,10 +58,7 @@ export interface OpenedLog {
 export function openLog(options: OpenLogOptions): OpenedLog {
   const { fs, folder, machine } = options;
   const { filesVersion } = machine;
-  // The previous process may have been killed between a rename and its sync, so make the folder
-  // durable before reading it.
-  fs.syncFolder(folder);
-  const found = withCheckedOwner(options, loadState(fs, folder) ?? initialState(options));
+  const found = withCheckedOwner(options, recoverState(fs, folder) ?? initialState(options));
   const saved = found.snapshotMetas.findLast(({ version }) => version === filesVersion);
   const last = found.snapshotMetas.at(-1)!;
   if (saved === undefined && !isOnlyMember(last.config.config, found.owner))

@@ -163,3 +163,19 @@ test('opening a replica syncs a state that a killed process left unsynced', () =
   expect(state).toEqual(next);
   expect(loadState(disk.crash({ data: 'drop', names: 'drop' }), '/r')).toEqual(next);
 });
+
+test.each([0, 1])(
+  'a state that is opened is durable, even if the sync of copy %i had failed',
+  (after) => {
+    const next: ReplicaState = { ...example, hardState: { term: 8, votedFor: 1 } };
+    const disk = diskWith(new Uint8Array(0));
+    saveState(disk, '/r', example);
+    disk.syncAll();
+    const failing = new FaultyFileSystem(disk);
+    failing.fail({ operation: 'sync', code: 'EIO', after });
+    expect(() => saveState(failing, '/r', next)).toThrow('EIO');
+    disk.capacity = disk.usedBytes + 32; // room for the header of a new WAL only
+    expect(openOn(disk, 2).state).toEqual(next);
+    expect(loadState(disk.crash({ data: 'drop', names: 'drop' }), '/r')).toEqual(next);
+  },
+);

@@ -75,16 +75,24 @@ interface Copy {
 export function loadState(fs: FileSystem, folder: string): ReplicaState | undefined {
   const path = `${folder}/${STATE_FILE}`;
   if (!fs.exists(path)) return undefined;
-  // The previous process may have been killed between a write and its sync, so make the file
-  // durable before reading it.
-  const handle = fs.open(path, 'write');
-  try {
-    handle.sync();
-  } finally {
-    handle.close();
-  }
   const newest = newestCopy(path, fs.readFile(path));
   if (newest instanceof CorruptionError) throw newest;
+  return newest.state;
+}
+
+/**
+ * Like `loadState`, but makes the state durable, so that the replica can rely on it. Its save may
+ * have been interrupted, or its sync may have failed. In that case only writing it again helps.
+ */
+export function recoverState(fs: FileSystem, folder: string): ReplicaState | undefined {
+  // The previous process may have been killed between a rename and its sync.
+  fs.syncFolder(folder);
+  const path = `${folder}/${STATE_FILE}`;
+  if (!fs.exists(path)) return undefined;
+  const bytes = fs.readFile(path);
+  const newest = newestCopy(path, bytes);
+  if (newest instanceof CorruptionError) throw newest;
+  writeInPlace(fs, path, bytes.subarray(newest.at, newest.at + COPY_BYTES), [newest.at]);
   return newest.state;
 }
 
@@ -113,9 +121,19 @@ export function saveState(fs: FileSystem, folder: string, state: ReplicaState): 
   }
   const copy = encodeState(state, newest.sequence + 1);
   const other = newest.at === 0 ? COPY_BYTES : 0;
+  writeInPlace(fs, path, copy, [other, newest.at]);
+}
+
+/** Writes and syncs `copy` at each offset in turn. */
+function writeInPlace(
+  fs: FileSystem,
+  path: string,
+  copy: Uint8Array,
+  offsets: readonly number[],
+): void {
   const handle = fs.open(path, 'write');
   try {
-    for (const at of [other, newest.at]) {
+    for (const at of offsets) {
       handle.write(copy, at);
       handle.sync();
     }

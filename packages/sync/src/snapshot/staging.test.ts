@@ -59,6 +59,18 @@ test('resumes where the last attempt stopped', () => {
   second.close();
 });
 
+test('refetches a file whose sync has failed, although its checksum matches', () => {
+  const disk = new MemoryFileSystem();
+  const failing = new FaultyFileSystem(disk);
+  failing.fail({ operation: 'sync', code: 'EIO' });
+  const first = new Staging(failing, '/restore', files);
+  expect(() => fill(first, 128)).toThrow('EIO');
+  first.close();
+  const second = new Staging(disk, '/restore', files);
+  fill(second, 128);
+  expectWhole(disk.crash({ data: 'drop', names: 'drop' }), second);
+});
+
 test('refetches a file that a power failure corrupted', () => {
   const fs = new MemoryFileSystem();
   const first = new Staging(fs, '/restore', files);

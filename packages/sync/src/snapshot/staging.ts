@@ -216,7 +216,9 @@ export class Staging {
     const path = `${this.#path(file)}.part`;
     this.#handle = this.#fs.open(path, this.#fs.exists(path) ? 'write' : 'create');
     this.#offset = this.#handle.size();
-    if (this.#offset <= file.size) return;
+    if (this.#offset < file.size) return;
+    // A part is synced only once it is complete. If that sync has failed, its checksum still
+    // matches but its bytes never reach the disk, so a complete part is fetched again.
     this.#handle.truncate(0);
     this.#offset = 0;
   }

@@ -155,11 +155,7 @@ export class DumpFolder {
   }
 
   writeManifest(manifest: Manifest): void {
-    const file = this.filePath(MANIFEST);
-    fs.writeFileSync(`${file}.part`, `${JSON.stringify(manifest, undefined, 1)}\n`, {
-      flush: true,
-    });
-    fs.renameSync(`${file}.part`, file);
+    replace(this.filePath(MANIFEST), `${JSON.stringify(manifest, undefined, 1)}\n`);
   }
 
   /** Returns the completed files in order of completion, ignoring a torn last line. */
@@ -171,12 +167,15 @@ export class DumpFolder {
     return lines.map((line, i) => parse(line, `${file}:${i + 1}`) as FileRecord);
   }
 
-  /** Truncates a torn last line, so that the next append starts on a line boundary. */
+  /**
+   * Removes a torn last line, so that the next append starts on a line boundary. The other lines
+   * are written again, because one whose sync has failed is readable but not on the disk.
+   */
   repairProgress(): void {
     const file = path.join(this.path, PROGRESS);
     if (!fs.existsSync(file)) return;
     const bytes = fs.readFileSync(file);
-    fs.truncateSync(file, bytes.lastIndexOf(10) + 1);
+    replace(file, bytes.subarray(0, bytes.lastIndexOf('\n') + 1));
   }
 
   /** Durably records that a file is complete. */
@@ -184,6 +183,11 @@ export class DumpFolder {
     const line = `${JSON.stringify(record)}\n`;
     fs.appendFileSync(path.join(this.path, PROGRESS), line, { flush: true });
   }
+}
+
+function replace(file: string, content: string | Uint8Array): void {
+  fs.writeFileSync(`${file}.part`, content, { flush: true });
+  fs.renameSync(`${file}.part`, file);
 }
 
 function parse(text: string, place: string): unknown {

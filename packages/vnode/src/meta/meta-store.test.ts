@@ -245,7 +245,7 @@ test('the example in docs/internals/formats/meta.md opens', () => {
   expect(store.meta.schema(10)!.name).toBe('st');
 });
 
-test('after a failed sync, the next save rewrites the meta log without duplicates', () => {
+test('after a failed sync, the next save reopens the meta log without duplicates', () => {
   const disk = newDisk();
   const fs = new FaultyFileSystem(disk);
   const store = open(fs);
@@ -256,8 +256,8 @@ test('after a failed sync, the next save rewrites the meta log without duplicate
   fs.fail({ operation: 'sync', code: 'EIO' });
   expect(() => store.save(3)).toThrow('wal');
   expect(store.version).toBe(1);
-  fs.fail({ operation: 'create', code: 'ENOSPC' });
-  expect(() => store.save(3)).toThrow('ENOSPC');
+  fs.fail({ operation: 'open', code: 'EMFILE' });
+  expect(() => store.save(3)).toThrow('EMFILE');
   store.save(3);
   store.apply(4, drop(8));
   store.save(4);

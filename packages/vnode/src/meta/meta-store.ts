@@ -2,7 +2,6 @@ import {
   ByteWriter,
   CorruptionError,
   freeBuffers,
-  replaceFile,
   errorMessageOf,
   type FileSystem,
   type Logger,
@@ -108,17 +107,13 @@ export class MetaStore {
   }
 
   /**
-   * Recovers from a failed sync, after which the log's state on disk is unknown and it accepts no
-   * appends. Reads the log's files, possibly from the page cache, writes them anew, and cuts off
+   * Recovers from a failed sync, after which the log accepts no appends. Reopens it, and cuts off
    * the records that were never synced. May be retried after an I/O error. Throws CorruptionError
    * if synced records are missing.
    */
   #renewLog(): void {
     const [fs, folder] = [this.#fs, this.#folder];
     this.#log.close();
-    for (const name of fs.list(folder))
-      if (name.endsWith('.log'))
-        replaceFile(fs, `${folder}/${name}`, fs.readFile(`${folder}/${name}`));
     const log = openMetaLog(fs, folder, this.#options);
     try {
       if (log.lastVersion < this.#lastSyncedRecord)
@@ -129,7 +124,7 @@ export class MetaStore {
       throw error;
     }
     this.#log = log;
-    this.#logger.warn('VND', `${folder}: rewritten after a disk failure`);
+    this.#logger.warn('VND', `${folder}: reopened after a disk failure`);
   }
 
   /** All changes up to this WAL version are durable in the meta log. */
