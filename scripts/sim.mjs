@@ -52,6 +52,7 @@ const sums = {
   blackouts: 0,
   lost: 0,
   damagedFiles: 0,
+  zeroedLogs: 0,
 };
 const kinds = {
   machine: new Map(),

@@ -2,6 +2,7 @@ import { seededRandom, type Random } from '@tdnode/common';
 import { ARBITRATOR, replicas, type Config, type ConfigChange, type ReplicaId } from '@tdnode/sync';
 import { ArbitratorNode } from './arbitrator-node.ts';
 import { Checkers } from './checkers.ts';
+import { NO_CRASH_POINTS, type CrashPoints } from './crash-points.ts';
 import { StepInvariants } from './step-invariants.ts';
 import { EventQueue } from './events.ts';
 import { FileDamage } from './file-damage.ts';
@@ -33,23 +34,12 @@ const VALUE_BYTES = [
 ] as const;
 
 /**
- * Moments at which a process is likely to crash and restart immediately, to test that what it just
- * sent was durable.
- */
-export interface CrashPoints {
-  /** After a vote. */
-  readonly voting: boolean;
-  /** Soon after becoming leader. */
-  readonly leading: boolean;
-}
-
-/** No crashes are tied to elections. */
-export const NO_CRASH_POINTS: CrashPoints = { voting: false, leading: false };
-/**
  * With `CrashPoints.leading`, the maximum time until a new leader crashes, and its maximum
  * downtime.
  */
 const SHORT_TERM_MS = 80;
+/** The probability of a crash at an enabled crash point. */
+const CRASH_SHARE = 0.7;
 
 /** The options of `runSeed`. */
 export interface SeedOptions {
@@ -82,7 +72,7 @@ export class Cluster {
   readonly #options: SeedOptions;
   /** Members whose removal was requested, whether or not it has happened. */
   readonly leaving = new Set<ReplicaId>();
-  /** A corrupted WAL or state file that has not been detected yet. */
+  /** A damaged WAL or state file that has not been detected or restored yet. */
   corrupted: { readonly node: SimNode; readonly isLeft: () => boolean } | undefined;
   readonly damage: FileDamage = new FileDamage(this);
   readonly #valueBytes: readonly number[];
@@ -136,6 +126,15 @@ export class Cluster {
     this.nodes.set(id, node);
     node.start();
     return node;
+  }
+
+  /** Whether a replica may still have damage, so that no other may get any. */
+  get hasOpenDamage(): boolean {
+    const { corrupted } = this;
+    if (corrupted !== undefined && this.nodes.has(corrupted.node.id) && corrupted.isLeft())
+      return true;
+    this.corrupted = undefined;
+    return this.damage.isOpen;
   }
 
   /** The hosts that consider themselves leader. */
@@ -296,14 +295,21 @@ export class Cluster {
     this.invariants.check();
     this.checkers.check(node);
     this.damage.check(node);
-    if (node.takeVoted() && this.crashPoints.voting && this.random.next() < 0.7)
-      this.crash(node, 1 + this.random.next() * 5);
-    if (
-      this.crashPoints.leading &&
-      this.history.leaders.length > length &&
-      this.random.next() < 0.7
-    )
-      this.#crashNewLeader(node);
+    for (const point of node.takeCrashPoints()) this.#mayCrashAt(point, node);
+    if (this.history.leaders.length > length) this.#mayCrashAt('leading', node);
+  }
+
+  #mayCrashAt(point: keyof CrashPoints, node: SimNode): void {
+    if (!this.crashPoints[point] || this.random.next() >= CRASH_SHARE) return;
+    switch (point) {
+      case 'voting':
+        return this.crash(node, 1 + this.random.next() * 5);
+      case 'leading':
+        return this.#crashNewLeader(node);
+      case 'truncating':
+      case 'changingMembers':
+        return this.cutPower(node, SHORT_TERM_MS * this.random.next());
+    }
   }
 
   /**

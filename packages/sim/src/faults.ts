@@ -1,14 +1,18 @@
 import { ARBITRATOR, votersAndStandby, type ReplicaId } from '@tdnode/sync';
-import { NO_CRASH_POINTS, type Cluster } from './cluster.ts';
+import type { Cluster } from './cluster.ts';
+import { NO_CRASH_POINTS } from './crash-points.ts';
 import { NO_NETWORK_FAULTS } from './network.ts';
 import type { SimNode } from './node.ts';
 import { stopGracefully } from './planned-stop.ts';
+import { zeroLogEndSoon } from './zeroed-log-end.ts';
 
 /** The base interval between faults. Each seed scales it by ¼ to 2. */
 const FAULT_MS = 120;
-/** The probability that a seed enables each crash point. It is higher in election-heavy groups. */
+/** The probability that a seed enables each crash point of elections. It is higher in election-heavy groups. */
 const CRASH_POINT_SHARE = 0.1;
 const CRASH_POINT_SHARE_ELECTION_HEAVY = 0.6;
+/** The same for the crash points that cut the power, whose moments are rare. */
+const POWER_POINT_SHARE = 0.5;
 /**
  * The probability that a seed enables a kind of fault, and that it boosts that kind by
  * `FOCUS_FACTOR`.
@@ -67,6 +71,8 @@ export class Faults {
     cluster.crashPoints = {
       voting: random.next() < crashPointShare,
       leading: random.next() < crashPointShare,
+      truncating: random.next() < POWER_POINT_SHARE,
+      changingMembers: random.next() < POWER_POINT_SHARE,
     };
     this.#setNetwork();
     this.#next();
@@ -91,6 +97,7 @@ export class Faults {
       { weight: 3, run: (node) => this.#setClock(node) },
       { weight: 2, run: () => cluster.blackout(drawDurationMs()) },
       { weight: 8, run: (node) => this.#corruptLog(node) },
+      { weight: 8, run: () => zeroLogEndSoon(cluster, () => this.#isOn) },
       { weight: cluster.group.kind === 'list' ? 0 : 40, run: (node) => this.#damageFile(node) },
       { weight: cluster.group.kind === 'list' ? 0 : 8, run: () => cluster.damage.scrub() },
       { weight: 28, run: (node) => this.#flush(node) },
@@ -295,13 +302,12 @@ export class Faults {
   /** The voters, if there are three or more and no earlier damage is left. */
   #damageable(): SimNode[] {
     const cluster = this.#cluster;
-    const { corrupted, leader, nodes } = cluster;
-    if (corrupted !== undefined && nodes.has(corrupted.node.id) && corrupted.isLeft()) return [];
-    cluster.corrupted = undefined;
+    const { leader, nodes } = cluster;
+    if (cluster.hasOpenDamage) return [];
     const { config, commit = 0 } = leader?.replica ?? {};
     const members = config !== undefined && config.version <= commit ? config.config.voters : [];
     const voters = members.flatMap((id) => (cluster.leaving.has(id) ? [] : (nodes.get(id) ?? [])));
-    return voters.length < 3 || cluster.damage.isOpen ? [] : voters;
+    return voters.length < 3 ? [] : voters;
   }
 
   #offerNeedlessSnapshots(node: SimNode): void {
@@ -337,7 +343,7 @@ export class Faults {
         : NODES_MAX;
     if (count < countMax && random.next() < 0.55) {
       this.#cluster.addMember(leader);
-    } else if (this.#cluster.corrupted === undefined && !this.#cluster.damage.isOpen) {
+    } else if (!this.#cluster.hasOpenDamage) {
       // A group that started with several voters keeps at least two, so that one can take over.
       const removable = group.config.voters.length === 1 || voters.length > 2 ? voters : [];
       const id = this.#cluster.pick([...removable, ...learners].filter((one) => one !== leader.id));
@@ -351,7 +357,7 @@ export class Faults {
    */
   #remove(leader: SimNode, id: ReplicaId): void {
     this.#cluster.act(leader, () => {
-      if (this.#cluster.corrupted !== undefined || this.#cluster.damage.isOpen) return;
+      if (this.#cluster.hasOpenDamage) return;
       this.#cluster.leaving.add(id);
       leader.act((process) => process.change({ kind: 'remove', id }), true);
     });

@@ -3,6 +3,7 @@
  * `config.json` and one copy in `replica`. It is injected in episodes. Each leaves an intact copy
  * of every row in any majority, and must end with all files restored.
  */
+import { basename, dirname } from 'node:path';
 import type { Random } from '@tdnode/common';
 import { CheckError } from './check-error.ts';
 import type { History } from './history.ts';
@@ -43,6 +44,8 @@ export class FileDamage {
   #victims: Victim[] = [];
   /** A snapshot may carry a hole whose rows are deleted; its receiver drops the hole when it applies the delete. */
   #hadDeletedHole = false;
+  /** The hosts with a damaged leftover, which a running snapshot may still read and report. */
+  readonly #haveLeftovers = new Set<SimNode>();
 
   constructor(cluster: DamagedCluster) {
     this.#cluster = cluster;
@@ -55,8 +58,11 @@ export class FileDamage {
     const isLeft =
       this.#victims.some((victim) => nodes.has(victim.node.id) && isStillDamaged(victim)) ||
       [...nodes.values()].some(({ process }) => process?.files?.isDamaged() !== false);
-    if (!isLeft) this.#victims = [];
-    return isLeft;
+    if (isLeft) return true;
+    for (const { node, path } of this.#victims)
+      if (node.hasFile(path) && isLeftover(node, path)) this.#haveLeftovers.add(node);
+    this.#victims = [];
+    return false;
   }
 
   /**
@@ -94,6 +100,7 @@ export class FileDamage {
     const files = node.process?.files;
     this.#hadDeletedHole ||= files?.hasDeletedHole?.() === true;
     if (this.#hadDeletedHole || files?.isDamaged() !== true) return;
+    if (this.#haveLeftovers.has(node)) return;
     if (this.#victims.some((victim) => victim.node === node)) return;
     throw new CheckError(`replica ${node.id}: has damage that its own disk did not cause`);
   }
@@ -133,7 +140,13 @@ function healableBeside(
 /** Table metadata is appended to, so a changed file may still be damaged. */
 function isStillDamaged({ node, path, crc }: Victim): boolean {
   if (path.includes('/meta/')) return node.process?.files?.isMetadataSound?.() !== true;
-  return node.crcOf(path) === crc;
+  return node.crcOf(path) === crc && !isLeftover(node, path);
+}
+
+/** Whether this is an outdated file of pages. If a snapshot has pinned it, it stays until the next checkpoint. */
+function isLeftover(node: SimNode, path: string): boolean {
+  const name = basename(path);
+  return name.startsWith('pages-') && !node.fileIncludes(`${dirname(path)}/checkpoint`, name);
 }
 
 function partitionOf(path: string): string {

@@ -52,6 +52,7 @@ export class History {
     blackouts: 0,
     lost: 0,
     damagedFiles: 0,
+    zeroedLogs: 0,
   };
   /** The version that was last acknowledged to a client. */
   seenVersion = 0;

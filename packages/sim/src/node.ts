@@ -20,7 +20,8 @@ import {
 } from '@tdnode/sync';
 import { CrashError, FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
 import { CheckError } from './check-error.ts';
-import type { StepInvariants } from './step-invariants.ts';
+import type { CrashPoints } from './crash-points.ts';
+import type { EntryId, StepInvariants } from './step-invariants.ts';
 import type { History, Leadership, Operation } from './history.ts';
 import { HostClock } from './host-clock.ts';
 import { changedCore, observedCore } from './observed-core.ts';
@@ -104,11 +105,14 @@ export class SimNode {
   #leftUntil = Infinity;
   /** Whether its replica is corrupt and must be replaced. */
   isLost = false;
-  #hasVoted = false;
+  /** The crash points that the process has passed since `takeCrashPoints`. */
+  #passed: (keyof CrashPoints)[] = [];
   /** An election whose first output is being executed. */
   #elected: Leadership | undefined;
   /** A term and vote that are being written. */
   #vote: HardState | undefined;
+  /** The first entry that a running truncation removes. */
+  #truncation: EntryId | undefined;
   /** Incremented on every start and stop, to ignore the callbacks of dead processes. */
   #generation = 0;
 
@@ -176,21 +180,21 @@ export class SimNode {
     );
   }
 
-  /** Whether this replica has voted for another since the last call. */
-  takeVoted(): boolean {
-    const hasVoted = this.#hasVoted;
-    this.#hasVoted = false;
-    return hasVoted;
+  /** Returns the crash points that the process has passed since the last call. */
+  takeCrashPoints(): (keyof CrashPoints)[] {
+    return this.#passed.splice(0);
   }
 
   /**
-   * Records a vote or election only after its output was executed. A replica that dies before its
+   * Records a vote, truncation or election only after its output was executed. A replica that dies before its
    * term is durable was never leader, to its peers or to itself.
    */
   #onExecuted(): void {
     const { history, invariants } = this.#services;
     if (this.#vote !== undefined) invariants.noteVote(this.id, this.#vote);
     this.#vote = undefined;
+    if (this.#truncation !== undefined) invariants.noteTruncated(this.id, this.#truncation);
+    this.#truncation = undefined;
     if (this.#elected !== undefined) history.recordElection(this.#elected);
     this.#elected = undefined;
   }
@@ -213,7 +217,8 @@ export class SimNode {
     const { trace, clock, history, invariants } = this.#services;
     const wrapped = this.#withNeedlessSnapshots(new ReplicaCore(start, options));
     const core = observedCore(invariants.checkedCore(options, wrapped, start.log), {
-      voted: () => (this.#hasVoted = true),
+      voted: () => this.#passed.push('voting'),
+      changedMembers: () => this.#passed.push('changingMembers'),
       savingVote: (vote) => (this.#vote = vote),
       executed: () => this.#onExecuted(),
       elected: (term, isTransfer) => {
@@ -221,6 +226,8 @@ export class SimNode {
         this.#elected = { id: this.id, term, isTransfer, at: clock.monotonic() };
       },
       truncating: (version) => {
+        this.#passed.push('truncating');
+        this.#truncation = { version: version + 1, term: start.log.termOf(version + 1) };
         if ((this.replica?.applied ?? 0) > version) history.counts.rollbacks++;
       },
       installed: () => history.counts.installs++,
@@ -267,6 +274,21 @@ export class SimNode {
     return () => !this.isUp || this.crcOf(path) === crc;
   }
 
+  /**
+   * Cuts the power, and zeroes the newest WAL segment from a random byte on, although that is
+   * synced. No evidence of the sync is left, so the next start takes it for a torn tail.
+   */
+  zeroLogEnd(): void {
+    this.crash('power');
+    const folder = `/${this.#disk.list('/')[0]!}/wal`;
+    const name = this.#disk.list(folder).findLast((one) => one.endsWith('.log'))!;
+    this.#disk.damage(`${folder}/${name}`, (bytes) => {
+      bytes.fill(0, Math.floor(this.#services.random.next() * bytes.length));
+    });
+    this.#services.invariants.forgetFinal(this.id);
+    this.#services.history.counts.zeroedLogs++;
+  }
+
   /** Paths of the files that hold the machine's state, if the machine can restore them. */
   machineFiles(): string[] {
     if (this.process?.files === undefined) return [];
@@ -284,6 +306,11 @@ export class SimNode {
   /** The file's checksum, or undefined if it does not exist. */
   crcOf(path: string): number | undefined {
     return this.hasFile(path) ? crc32(this.#disk.readFile(path)) : undefined;
+  }
+
+  /** Whether the file exists and contains `text`. */
+  fileIncludes(path: string, text: string): boolean {
+    return this.hasFile(path) && Buffer.from(this.#disk.readFile(path)).includes(text);
   }
 
   /** Whether the disk has this file. */
@@ -351,6 +378,7 @@ export class SimNode {
     this.process = undefined;
     this.#elected = undefined;
     this.#vote = undefined;
+    this.#truncation = undefined;
     this.postponed = [];
     this.#busyUntil = 0;
     this.#generation++;

@@ -26,6 +26,8 @@ export interface CoreEvents {
   elected(term: number, isTransfer: boolean): void;
   /** The log is about to be truncated after `version`. */
   truncating(version: number): void;
+  /** Another config is in effect. */
+  changedMembers(): void;
   /** A snapshot was installed. */
   installed(): void;
 }
@@ -34,11 +36,14 @@ export interface CoreEvents {
 export function observedCore(core: Core, events: CoreEvents): Core {
   let leaderTerm = -1;
   let transferTerm = -1;
+  let configVersion = core.config.version;
   return changedCore(core, (output, input) => {
     events.executed();
     if (output.hardState !== undefined) events.savingVote(output.hardState);
     if (output.truncateAfter !== undefined) events.truncating(output.truncateAfter);
     if (input !== 'start' && input.kind === 'filesInstalled') events.installed();
+    if (core.config.version !== configVersion) events.changedMembers();
+    configVersion = core.config.version;
     for (const message of output.messages)
       if (message.kind === 'voteAck' && message.isGranted && !message.isPreVote) events.voted();
       else if (message.kind === 'vote' && message.isTransfer) transferTerm = message.term;

@@ -128,6 +128,36 @@ const PLANTED = {
     from: 'this.#refill?.mayStillRecover === true ? undefined : machine.openSnapshot()',
     to: 'machine.openSnapshot()',
   },
+  'truncated entries still count as synced': {
+    file: 'sync/src/core/step-follower.ts',
+    from: 'state.synced = Math.min(state.synced, version);',
+    to: '',
+  },
+  'an in-sync set is registered before its era is final': {
+    file: 'sync/src/core/in-sync.ts',
+    from: 'era <= state.final ||',
+    to: 'era <= state.commit ||',
+  },
+  'a truncation is not synced': {
+    file: 'wal/src/log.ts',
+    from: 'throw this.#syncs.fail(cause);\n    }\n    this.sync();',
+    to: 'throw this.#syncs.fail(cause); }',
+  },
+  'a reopened WAL is synced without being written again': {
+    file: 'wal/src/rewrite-unsynced.ts',
+    from: 'rewriteRecords(fs, handle, segment, from);',
+    to: '',
+  },
+  'a replica with a cut tail votes like any other': {
+    file: 'sync/src/core/cut-tail.ts',
+    from: 'if (cutTail === undefined || !isBehind(candidate, cutTail.formerEnd)) return true;',
+    to: 'return true;',
+  },
+  'a second restart forgets a cut tail': {
+    file: 'sync/src/driver/replica-state.ts',
+    from: 'body.u8(hasCutTail ? CUT_TAIL : 0);',
+    to: '',
+  },
 } as const satisfies Readonly<Record<string, PlantedChange>>;
 
 /** Name of a planted bug. */

@@ -2,7 +2,7 @@
  * Runs one seed: first with faults, then without. In the end, every replica must have each
  * acknowledged write exactly once.
  */
-import { votersAndStandby, type Config } from '@tdnode/sync';
+import { CUT_TAIL_WAIT_MS, replicas, votersAndStandby, type Config } from '@tdnode/sync';
 import { Cluster, type SeedOptions } from './cluster.ts';
 import { TICK_MS } from './process.ts';
 import { CheckError } from './check-error.ts';
@@ -44,6 +44,8 @@ export interface SeedReport {
   readonly lost: number;
   /** Files that `FileDamage` has damaged. */
   readonly damagedFiles: number;
+  /** WALs whose synced end was zeroed. */
+  readonly zeroedLogs: number;
   /** The initial number of voters. */
   readonly replicas: number;
   /** Whether the run had an arbitrator host. */
@@ -118,7 +120,8 @@ async function withFaults(cluster: Cluster): Promise<void> {
  * that one last write is acknowledged and that all members agree. Returns the members.
  */
 async function converge(cluster: Cluster): Promise<SimNode[]> {
-  const end = cluster.queue.now + CONVERGE_MS;
+  let end = cluster.queue.now + CONVERGE_MS;
+  let hasWaitedForGone = false;
   cluster.isWriting = true;
   let last:
     | { readonly operation: Operation; readonly term: number; readonly at: number }
@@ -130,6 +133,10 @@ async function converge(cluster: Cluster): Promise<SimNode[]> {
     cluster.arbitrator?.start();
     cluster.sweep();
     cluster.damage.scrub();
+    if (cluster.queue.now > end && !hasWaitedForGone && mayWaitForGone(cluster)) {
+      hasWaitedForGone = true;
+      end += CUT_TAIL_WAIT_MS;
+    }
     if (cluster.queue.now > end) throw new CheckError(`does not converge: ${describe(cluster)}`);
     if (cluster.isWriting && isCaughtUp(cluster)) cluster.isWriting = false;
     const members = cluster.isWriting ? undefined : settled(cluster);
@@ -148,6 +155,14 @@ async function converge(cluster: Cluster): Promise<SimNode[]> {
         `a write is not answered while nothing follows it: ${describe(cluster)}`,
       );
   }
+}
+
+/** Whether the group has no leader, and a replica with a cut tail may be waiting for one that is gone. */
+function mayWaitForGone({ leader, nodes }: Cluster): boolean {
+  const known = [...nodes.values()].flatMap(({ replica }) =>
+    replica === undefined ? [] : replicas(replica.config.config),
+  );
+  return leader === undefined && known.some((id) => nodes.get(id)?.isUp !== true);
 }
 
 /** Whether all members are streaming from the leader. */

@@ -23,6 +23,12 @@ const ELECTION_TICKS = 10;
 /** A leader may step down this many ticks after its election timeout. */
 const LATE_TICKS = 2;
 
+/** Identifies a log entry. */
+export interface EntryId {
+  readonly version: number;
+  readonly term: number;
+}
+
 /** Tracks when a leader last received a message from each peer, in its own ticks. */
 class PeerActivity {
   readonly #lastMessageAt = new Map<ReplicaId, number>();
@@ -58,6 +64,10 @@ class PeerActivity {
   }
 }
 
+function hasEntry(log: CoreStart['log'], { version, term }: EntryId): boolean {
+  return version >= log.firstVersion && version <= log.lastVersion && log.termOf(version) === term;
+}
+
 function hasConfigs({ configs = [] }: Extract<Input, { readonly kind: 'appended' }>): boolean {
   return configs.length > 0;
 }
@@ -73,6 +83,9 @@ export class StepInvariants {
   readonly #votes = new Map<string, ReplicaId>();
   /** The highest synced and final versions of each replica, across restarts. */
   readonly #marks = new Map<ReplicaId, { synced: number; final: number }>();
+  /** The first entry that each replica's last truncation has removed, until it may have got it again. */
+  readonly #truncated = new Map<ReplicaId, EntryId>();
+  #highestFinal = 0;
   #arbitratorTerm = 0;
   #violation: string | undefined;
 
@@ -107,6 +120,16 @@ export class StepInvariants {
     );
   }
 
+  /** Records a completed truncation, which no restart may undo. */
+  noteTruncated(id: ReplicaId, firstRemoved: EntryId): void {
+    this.#truncated.set(id, firstRemoved);
+  }
+
+  /** Allows a replica to start without its final entries, because its disk has damaged them. */
+  forgetFinal(id: ReplicaId): void {
+    this.#marks.get(id)!.final = 0;
+  }
+
   /** Wraps `core` so that each of its steps is checked. `log` is the log that it reads. */
   checkedCore({ id, electionTicks }: CoreOptions, core: Core, log: CoreStart['log']): Core {
     let { commit, final } = core;
@@ -117,6 +140,13 @@ export class StepInvariants {
       id,
       `starts without final version ${marks.final}`,
     );
+    const truncated = this.#truncated.get(id);
+    if (truncated !== undefined)
+      this.#require(
+        !hasEntry(log, truncated),
+        id,
+        `starts with truncated version ${truncated.version}`,
+      );
     const activity = new PeerActivity(electionTicks);
     let hasNewConfig = false;
     return changedCore(
@@ -138,6 +168,8 @@ export class StepInvariants {
         commit = output.commit;
         marks.synced = Math.max(marks.synced, core.synced);
         marks.final = Math.max(marks.final, core.final);
+        this.#highestFinal = Math.max(this.#highestFinal, core.final);
+        if (output.append !== undefined) this.#checkAppend(id, output.append.from, core);
         if (isLeader && core.final > final && core.config.version <= final)
           this.#checkFinal(id, core.final, config);
         ({ final } = core);
@@ -147,8 +179,7 @@ export class StepInvariants {
         return output;
       },
       (version, term) => {
-        const has = version >= log.firstVersion && version <= log.lastVersion;
-        const isSame = has && log.termOf(version) === term;
+        const isSame = hasEntry(log, { version, term });
         this.#require(!isSame, id, `takes files up to ${version}, which is in its log`);
       },
       (idle) => this.#checkedIdle(id, core, idle, activity),
@@ -215,6 +246,13 @@ export class StepInvariants {
     this.#require(isFinal, id, `takes ${final} for final, which no majority has synced`);
   }
 
+  /** Checks that entries do not count as synced before they are written. */
+  #checkAppend(id: ReplicaId, from: number, { synced }: Core): void {
+    this.#require(synced < from, id, `takes ${synced} for synced, but is about to write ${from}`);
+    // A later leader may send a truncated entry again.
+    if (from <= (this.#truncated.get(id)?.version ?? 0)) this.#truncated.delete(id);
+  }
+
   #checkSnapshotMeta(
     id: ReplicaId,
     { version, config }: { readonly version: number; readonly config: ConfigAt },
@@ -224,10 +262,14 @@ export class StepInvariants {
   }
 
   /**
-   * Checks that an acknowledged entry matches the leader's, and that a transfer target has the
-   * whole log.
+   * Checks that the era of an in-sync set is final, that an acknowledged entry matches the leader's,
+   * and that a transfer target has the whole log.
    */
   #checkMessage(id: ReplicaId, message: Message, log: CoreStart['log']): void {
+    if (message.kind === 'inSync') {
+      const { era } = message.inSync;
+      this.#require(era <= this.#highestFinal, id, `registers era ${era}, which is not final`);
+    }
     const isAck = message.kind === 'appendAck' && !message.isRefused;
     if (!isAck && message.kind !== 'timeoutNow') return;
     const other = this.#replicaOf(message.to);

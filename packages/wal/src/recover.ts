@@ -55,6 +55,8 @@ export interface RecoveryOptions {
    * read of the files. It owns their buffer.
    */
   readonly onRecords?: ((records: Uint8Array<ArrayBuffer>) => void) | undefined;
+  /** Called before a torn tail is removed. If it throws, the log stays as it is. */
+  readonly beforeCut?: () => void;
 }
 
 /**
@@ -71,7 +73,7 @@ export interface RecoveryOptions {
 export function recoverLog(
   fs: FileSystem,
   folder: string,
-  { logger, flushedVersion = 0, keepsFlushed = false, onRecords }: RecoveryOptions,
+  { logger, flushedVersion = 0, keepsFlushed = false, onRecords, beforeCut }: RecoveryOptions,
 ): Recovered {
   const segments = dropFlushed(fs, folder, keepsFlushed ? -1 : flushedVersion);
   const first = segments[0];
@@ -92,6 +94,7 @@ export function recoverLog(
     valid.push({ ...segments[i]!, index: scan.index, lastTime, timeBefore: scan.timeBefore });
     if (scan.bad === undefined) continue;
     throwIfCorrupt(fs, segments.slice(i), { scan, knownSynced });
+    beforeCut?.();
     const isSegmentKept = truncateTornTail(fs, folder, segments.slice(i), scan);
     logger.warn(
       'WAL',

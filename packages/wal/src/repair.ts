@@ -24,29 +24,34 @@ export interface LogRepair {
 
 /**
  * Repairs corruption, and leaves a torn tail (an incomplete write that was never known to be
- * synced) to the next `Log.open`. Returns undefined if there is nothing to repair.
+ * synced) to the next `Log.open`. Returns undefined if there is nothing to repair. `beforeCut` is
+ * called before a change that may remove unflushed records.
  */
 export function repairLog(
   fs: FileSystem,
   folder: string,
   flushedVersion: number,
+  beforeCut?: () => void,
 ): LogRepair | undefined {
   const { damage } = checkLog(fs, folder, flushedVersion);
   if (damage === undefined || damage.isTorn) return undefined;
   const isDamageUnflushed = damage.firstVersion > flushedVersion;
-  return isDamageUnflushed && damage.offset > 0
-    ? cut(fs, folder, damage)
-    : rewrite(fs, folder, { damage, flushedVersion });
+  if (!isDamageUnflushed || damage.offset === 0)
+    return rewrite(fs, folder, { damage, flushedVersion }, beforeCut);
+  beforeCut?.();
+  return cut(fs, folder, damage);
 }
 
 /**
  * Like `repairLog`, but only if every known version above `flushedVersion` is intact, because the
  * damage is in flushed records or a header. Otherwise it changes nothing and returns undefined.
+ * It still removes a torn tail.
  */
 export function repairLogWithoutLoss(
   fs: FileSystem,
   folder: string,
   flushedVersion: number,
+  beforeCut?: () => void,
 ): LogRepair | undefined {
   const { damage } = checkLog(fs, folder, flushedVersion);
   if (damage === undefined || damage.isTorn) return undefined;
@@ -59,7 +64,7 @@ export function repairLogWithoutLoss(
     (damage.firstVersion <= flushedVersion || damage.offset === 0) &&
     next > Math.max(damage.firstVersion, damage.lastVersion) &&
     segments.every(isAfterAll);
-  return isIntact ? rewrite(fs, folder, { damage, flushedVersion }) : undefined;
+  return isIntact ? rewrite(fs, folder, { damage, flushedVersion }, beforeCut) : undefined;
 }
 
 /** Sets aside everything from the damage on. */
@@ -89,6 +94,7 @@ function rewrite(
   fs: FileSystem,
   folder: string,
   { damage, flushedVersion }: { readonly damage: LogDamage; readonly flushedVersion: number },
+  beforeCut: (() => void) | undefined,
 ): LogRepair {
   const segments = listSegments(fs, folder);
   const bad = segments.findIndex(({ path }) => path === damage.file);
@@ -96,6 +102,12 @@ function rewrite(
   const firstVersion = isDamageUnflushed ? damage.firstVersion : flushedVersion + 1;
   const replaced = segments.slice(isDamageUnflushed ? bad : 0);
   const { parts, next, time } = intactRecords(fs, replaced, firstVersion);
+  // The first damaged version counts as lost only if it must have existed. A misplaced segment that
+  // starts before that version, and so repeats earlier ones, is no evidence that it did.
+  const mustHaveExisted = isDamageUnflushed && segments[bad]!.firstVersion >= damage.firstVersion;
+  const lastVersion = Math.max(damage.lastVersion, mustHaveExisted ? damage.firstVersion : 0);
+  const lost = next > lastVersion ? undefined : { firstVersion: next, lastVersion };
+  if (lost !== undefined || endsInDamage(fs, segments.at(-1)!)) beforeCut?.();
   const path = `${folder}/${segmentName(firstVersion)}`;
   writeNew(fs, `${path}.new`, [writeSegmentHeader(firstVersion, firstVersion - 1, time), ...parts]);
   const aside = replaced.filter((old) => old.path === path).map((old) => copyAside(fs, old.path));
@@ -104,11 +116,15 @@ function rewrite(
   fs.syncFolder(folder);
   for (const old of replaced) if (old.path !== path) aside.push(setAside(fs, old.path));
   fs.syncFolder(folder);
-  // The first damaged version counts as lost only if it must have existed. A misplaced segment that
-  // starts before that version, and so repeats earlier ones, is no evidence that it did.
-  const mustHaveExisted = isDamageUnflushed && segments[bad]!.firstVersion >= damage.firstVersion;
-  const lastVersion = Math.max(damage.lastVersion, mustHaveExisted ? damage.firstVersion : 0);
-  return { aside, lost: next > lastVersion ? undefined : { firstVersion: next, lastVersion } };
+  return { aside, lost };
+}
+
+/** Whether bytes follow the last intact record of a segment. */
+function endsInDamage(fs: FileSystem, { path }: SegmentInfo): boolean {
+  const bytes = readSegment(fs, path);
+  let intactBytes = SEGMENT_HEADER_BYTES;
+  for (const { end } of findRecords(bytes, SEGMENT_HEADER_BYTES, 1)) intactBytes = end;
+  return intactBytes < bytes.length;
 }
 
 /**

@@ -14,7 +14,7 @@ import {
   type VgId,
 } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
-import { stateFileCorruption, bootstrapReplica } from '@tdnode/sync';
+import { stateFileCorruption, bootstrapReplica, saveCutTail } from '@tdnode/sync';
 import {
   Log,
   FIRST_INTERNAL_TYPE,
@@ -126,11 +126,12 @@ function repairWal(
 ): void {
   const wal = `${dir}/wal`;
   if (lostLog(fs, dir, version) !== undefined) {
+    saveCutTail(fs, dir);
     createEmptyLog(fs, wal, version);
     report.lost.push(`${wal}: every change after version ${version}, if there were any`);
     return;
   }
-  const repaired = repairLog(fs, wal, version);
+  const repaired = repairLog(fs, wal, version, () => saveCutTail(fs, dir));
   if (repaired === undefined) return;
   report.aside.push(...repaired.aside);
   const { lost } = repaired;
@@ -167,7 +168,7 @@ function skipUsedIds(fs: FileSystem, dir: string, used: UsedIds): void {
 function requireReadable(fs: FileSystem, dir: string): void {
   const { state, version } = readCheckpoint(fs, dir);
   const options = { clock: systemClock, logger: silentLogger, flushedVersion: version };
-  const log = Log.open(fs, `${dir}/wal`, options);
+  const log = Log.open(fs, `${dir}/wal`, { ...options, beforeCut: () => saveCutTail(fs, dir) });
   const batches = new BatchReader();
   try {
     log.read(version + 1, ({ type, payload }) => {

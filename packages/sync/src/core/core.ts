@@ -4,6 +4,7 @@ import { EMPTY_PLEDGE } from '../messages/pledge.ts';
 import { onChange, onTransfer, advanceTransfer } from './change.ts';
 import { isResponsive } from './commit.ts';
 import { arbitratorEra, votersAndStandby } from './config.ts';
+import { endCutTail, endCutTailIfRestored } from './cut-tail.ts';
 import {
   sendVoteAck,
   hasLiveLeader,
@@ -111,6 +112,8 @@ export class ReplicaCore {
     } else if (currentConfig(state).voters.length === 1 && mayCampaign(state)) {
       preCampaign(state);
     }
+    // No other replica can return what the only member has lost.
+    if (isAlone(state)) endCutTail(state);
     return this.#finish(undefined);
   }
 
@@ -330,6 +333,7 @@ export class ReplicaCore {
     const state = this.#state;
     const { leading } = state;
     if (leading !== undefined && leading !== leadingBefore) beginLeadership(state, leading);
+    endCutTailIfRestored(state);
     const { draft, savedTerm, savedVote, term, votedFor } = state;
     const output: Output = {
       messages: draft.messages,
@@ -511,6 +515,7 @@ export class ReplicaCore {
 }
 
 function hasActions(draft: Draft): boolean {
-  const { truncateAfter, append, write, files, refused, superseded } = draft;
-  return (truncateAfter ?? append ?? write ?? files ?? refused ?? superseded) !== undefined;
+  const { truncateAfter, append, write, files, refused, superseded, endsCutTail } = draft;
+  const action = truncateAfter ?? append ?? write ?? files ?? refused ?? superseded ?? endsCutTail;
+  return action !== undefined;
 }

@@ -9,8 +9,12 @@
  * A sole voter could lead immediately, but first waits a few election timeouts for its standby's
  * response. The standby may have entries that the voter had not synced and lost in a power failure.
  * In that case the standby leads until the voter has them again.
+ *
+ * A replica that has lost the end of its log also follows the rule of `cut-tail.ts`.
  */
 import { arbitratorEra, electorate } from './config.ts';
+import { mayVouchFor, noteCandidate, noteVoter } from './cut-tail.ts';
+import { isBehind, logEndAt } from './log-end.ts';
 import { countVotes } from './quorum.ts';
 import {
   becomeCandidate,
@@ -19,7 +23,7 @@ import {
   becomeLeaderless,
   mayCampaign,
 } from './roles.ts';
-import { currentConfig, envelope, isOnlyVoter, type CoreState } from './state.ts';
+import { currentConfig, envelope, isOnlyVoter, otherReplicas, type CoreState } from './state.ts';
 import { ARBITRATOR, NO_REPLICA, NO_IN_SYNC, type ReplicaId } from './types.ts';
 import type { Vote } from '../messages/vote.ts';
 import type { VoteAck } from '../messages/vote-ack.ts';
@@ -43,6 +47,8 @@ export function tickElection(
 ): void {
   state.electionElapsed += elapsedTicks;
   state.pledgedTicks -= elapsedTicks;
+  if (state.cutTail !== undefined && state.leader === NO_REPLICA)
+    state.cutTail.leaderlessTicks += elapsedTicks;
   if (state.electionTimeout === 0)
     state.electionTimeout =
       state.electionBaseTicks + Math.floor(jitter * state.electionJitterTicks) + 1;
@@ -84,9 +90,7 @@ function campaign(state: CoreState, isTransfer: boolean): void {
 
 function requestVotes(state: CoreState, term: number): void {
   const { log } = state;
-  const standby = awaitedStandby(state);
-  const recipients = electorate(currentConfig(state));
-  for (const to of standby === undefined ? recipients : [standby]) {
+  for (const to of voteRecipients(state)) {
     if (to === state.settings.id) continue;
     state.draft.messages.push({
       kind: 'vote',
@@ -99,6 +103,14 @@ function requestVotes(state: CoreState, term: number): void {
       isTransfer: state.isTransferCampaign,
     });
   }
+}
+
+function voteRecipients(state: CoreState): Iterable<ReplicaId> {
+  const voters = electorate(currentConfig(state));
+  // After a cut, the responses of all replicas are needed, even of those whose votes do not count.
+  if (state.cutTail !== undefined) return new Set([...voters, ...otherReplicas(state)]);
+  const standby = awaitedStandby(state);
+  return standby === undefined ? voters : [standby];
 }
 
 /** Returns the standby while the sole voter is still waiting for its pre-vote response. */
@@ -115,6 +127,8 @@ function awaitedStandby(state: CoreState): ReplicaId | undefined {
 /** Counts the votes so far. Returns true if the replica advanced to candidate or leader. */
 function tallyVotes(state: CoreState): boolean {
   if (awaitedStandby(state) !== undefined) return false;
+  const { log, settings } = state;
+  state.votes.set(settings.id, mayVouchFor(state, logEndAt(log, log.lastVersion)));
   const result = countVotes(electorate(currentConfig(state)), state.votes);
   // If it does not win, the replica retries at its next election timeout.
   if (result !== 'won') return false;
@@ -138,10 +152,12 @@ export function hasLiveLeader(state: CoreState): boolean {
  * acknowledged, and the pre-candidate may be unable to win without its vote.
  */
 export function onVote(state: CoreState, message: Vote): void {
+  noteCandidate(state, message);
+  const mayVouch = mayVouchFor(state, message);
   if (message.isPreVote) {
     const mayParticipate = !hasLiveLeader(state) && !isEmptyLearner(state);
     const isAhead = !isUpToDate(state, message);
-    const isGranted = mayParticipate && message.term > state.term && !isAhead;
+    const isGranted = mayParticipate && message.term > state.term && !isAhead && mayVouch;
     sendVoteAck(state, message, isGranted);
     const isFollowerOrLearner = state.role === 'learner' || state.role === 'follower';
     if (mayParticipate && isAhead && isFollowerOrLearner) {
@@ -153,7 +169,7 @@ export function onVote(state: CoreState, message: Vote): void {
   const isFree =
     state.votedFor === message.from ||
     (state.votedFor === NO_REPLICA && state.leader === NO_REPLICA);
-  const mayVote = isFree && !isEmptyLearner(state);
+  const mayVote = isFree && !isEmptyLearner(state) && mayVouch;
   const isGranted = message.term === state.term && mayVote && isUpToDate(state, message);
   if (isGranted) {
     state.votedFor = message.from;
@@ -190,10 +206,8 @@ function isEmptyLearner({ role, log }: CoreState): boolean {
  * The election restriction: whether the candidate's log is at least as up to date as this
  * replica's.
  */
-function isUpToDate(state: CoreState, { lastTerm, lastVersion }: Vote): boolean {
-  const { log } = state;
-  const ownTerm = log.termOf(log.lastVersion);
-  return lastTerm > ownTerm || (lastTerm === ownTerm && lastVersion >= log.lastVersion);
+function isUpToDate({ log }: CoreState, candidate: Vote): boolean {
+  return !isBehind(candidate, logEndAt(log, log.lastVersion));
 }
 
 /** Handles `timeoutNow` from the leader by campaigning immediately, without a pre-vote. */
@@ -203,6 +217,7 @@ export function onTimeoutNow(state: CoreState, from: ReplicaId): void {
 
 /** Handles a vote response on a candidate or pre-candidate. */
 export function onVoteAck(state: CoreState, message: VoteAck): void {
+  noteVoter(state, message);
   if (message.isPreVote !== (state.role === 'preCandidate')) return;
   // The standby is ahead and will campaign itself, so keep waiting.
   if (message.isCandidateBehind && message.from === awaitedStandby(state)) return;

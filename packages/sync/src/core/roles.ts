@@ -19,6 +19,7 @@
  * voters up to date and transfers leadership.
  */
 import { assert } from '@tdnode/common';
+import { noteLeader } from './cut-tail.ts';
 import { firstTermOfNextEpoch } from './epoch.ts';
 import { Follower } from './follower.ts';
 import { PeerLease } from './peer-lease.ts';
@@ -59,18 +60,20 @@ export function becomeFollower(state: CoreState, term: number, leader: ReplicaId
   if (state.votedFor === NO_REPLICA) state.votedFor = leader;
   state.preCandidateTicks = 0;
   state.hasDeferred = false;
+  noteLeader(state);
   follow(state, leader);
 }
 
 /**
  * Whether this replica campaigns on an election timeout. Voters do. So does a former sole voter
  * while the config that moved its vote is not final, because the new voter may not have received
- * that config.
+ * that config. So does any replica with a cut tail, which may have lost the config that gave it a
+ * vote.
  */
 export function mayCampaign(state: CoreState): boolean {
   const { configs, settings, final } = state;
   const { version, config } = configs.at(-1)!;
-  if (config.voters.includes(settings.id)) return true;
+  if (config.voters.includes(settings.id) || state.cutTail !== undefined) return true;
   const before = configs.at(-2)?.config.voters;
   return version > final && before?.length === 1 && before[0] === settings.id;
 }
@@ -80,11 +83,10 @@ export function becomePreCandidate(state: CoreState): void {
   assert(state.role !== 'master', 'a leader must not campaign');
   leaveRole(state);
   state.role = 'preCandidate';
-  state.votes.set(state.settings.id, true);
   resetElection(state, 2 * state.settings.heartbeatTicks, state.settings.electionTicks);
 }
 
-/** Increments the term and votes for itself. */
+/** Increments the term, and reserves its vote in that term for itself. */
 export function becomeCandidate(state: CoreState, isTransfer: boolean): void {
   assert(state.role !== 'master', 'a leader must not campaign');
   leaveRole(state);
@@ -92,7 +94,6 @@ export function becomeCandidate(state: CoreState, isTransfer: boolean): void {
   state.term++;
   state.votedFor = state.settings.id;
   state.isTransferCampaign = isTransfer;
-  state.votes.set(state.settings.id, true);
   resetElection(state, 2 * state.settings.heartbeatTicks, state.settings.electionTicks);
 }
 

@@ -9,6 +9,7 @@
 import type { Message } from '../messages/message.ts';
 import { replicas } from './config.ts';
 import type { Follower, Window } from './follower.ts';
+import type { LogEnd } from './log-end.ts';
 import type { PeerLease } from './peer-lease.ts';
 import type { AppendRange, InternalEntry } from './step-types.ts';
 import {
@@ -50,6 +51,20 @@ export interface Draft {
   write?: InternalEntry[];
   files?: ReplicaId[];
   refused?: Refusal;
+  endsCutTail?: true;
+}
+
+/** What a replica knows while its log may lack entries that it has acknowledged. See `cut-tail.ts`. */
+export interface CutTail {
+  /** A log that ends here or later has every committed entry that the cut has removed. */
+  formerEnd: LogEnd;
+  /**
+   * For each replica that has shown it: an upper bound on the end of its log, and `leaderlessTicks`
+   * at that time.
+   */
+  readonly peers: Map<ReplicaId, { readonly end: LogEnd; readonly seenAtTick: number }>;
+  /** Ticks since this replica started, or last had a leader. */
+  leaderlessTicks: number;
 }
 
 /** Raft's volatile leader state, created anew for each term in which the replica leads. */
@@ -174,6 +189,7 @@ export interface CoreState {
   hasDeferred: boolean;
   /** The in-sync set that came with the arbitrator's vote. */
   voteInSync: InSyncSet | undefined;
+  cutTail: CutTail | undefined;
   leading: LeaderState | undefined;
   /**
    * Peers that have sent nothing since their connection broke. A new leader does not wait for them.
@@ -196,6 +212,9 @@ export function createState(start: CoreStart, options: CoreOptions): CoreState {
   const { term, votedFor } = start.hardState;
   const leadsNow =
     options.leadsFirst === true && term === 0 && start.log.lastVersion < start.log.firstVersion;
+  const currentTerm = Math.max(term, start.log.termOf(start.log.lastVersion));
+  // The lost entries can have been any number, but none was of a later term than the saved one.
+  const formerEnd = { lastTerm: currentTerm, lastVersion: Infinity };
   return {
     settings: {
       id: options.id,
@@ -212,7 +231,7 @@ export function createState(start: CoreStart, options: CoreOptions): CoreState {
     },
     log: start.log,
     role: start.configs.at(-1)!.config.voters.includes(options.id) ? 'follower' : 'learner',
-    term: Math.max(term, start.log.termOf(start.log.lastVersion)),
+    term: currentTerm,
     votedFor: start.log.termOf(start.log.lastVersion) > term ? NO_REPLICA : votedFor,
     savedTerm: term,
     savedVote: votedFor,
@@ -239,6 +258,8 @@ export function createState(start: CoreStart, options: CoreOptions): CoreState {
     isTransferCampaign: false,
     hasDeferred: false,
     voteInSync: undefined,
+    cutTail:
+      start.hasCutTail === true ? { formerEnd, peers: new Map(), leaderlessTicks: 0 } : undefined,
     leading: undefined,
     lostPeers: new Set(),
     draft: { messages: [] },

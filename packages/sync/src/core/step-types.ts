@@ -120,6 +120,8 @@ export interface AppendRange {
  *    `core.final`.
  * 8. Start a sync if the log is not synced up to `core.wanted`.
  *
+ * `endsCutTail` may be saved at any point: until it is, a restart only makes the replica careful.
+ *
  * `superseded` overrides all of these: the replica takes no further step.
  *
  * When proposals or the entries of 3 and 5 become durable, step `persisted`. The acknowledgements
@@ -141,6 +143,8 @@ export interface Output {
   readonly files?: readonly ReplicaId[];
   /** Set if a `change` or `transfer` is refused. */
   readonly refused?: Refusal;
+  /** The next start needs no `CoreStart.hasCutTail`. */
+  readonly endsCutTail?: true;
   readonly role: Role;
   readonly term: number;
   /** On the leader, clients that wait for versions up to this one may get their response. */

@@ -191,6 +191,8 @@ export interface CoreStart {
    * `epoch.ts`.
    */
   readonly takesOver?: boolean;
+  /** Whether the log has lost its end, and no output has had `endsCutTail` since. See `cut-tail.ts`. */
+  readonly hasCutTail?: boolean;
 }
 
 /** Why a proposal, a membership change or a leadership transfer is refused. */

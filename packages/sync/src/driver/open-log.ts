@@ -7,6 +7,7 @@ import type { StateMachine } from './state-machine.ts';
 import {
   STATE_FILE,
   recoverState,
+  saveCutTail,
   saveState,
   type SnapshotMeta,
   type ReplicaState,
@@ -69,9 +70,11 @@ export function openLog(options: OpenLogOptions): OpenedLog {
     );
   const snapshotMeta = saved ?? { ...last, version: filesVersion };
   const older = found.snapshotMetas.filter(({ version }) => version < filesVersion);
-  const state = { ...found, snapshotMetas: [...older, snapshotMeta] };
+  let state: ReplicaState = { ...found, snapshotMetas: [...older, snapshotMeta] };
   if (last.version > filesVersion) saveState(fs, folder, state);
-  const log = openWal(options, !isOnlyMember(last.config.config, found.owner));
+  const log = openWal(options, !isOnlyMember(last.config.config, found.owner), () => {
+    if (saveCutTail(fs, folder)) state = { ...state, hasCutTail: true };
+  });
   log.raiseTime(state.snapshotTime ?? 0);
   try {
     if (saved !== undefined && contradicts(log, saved)) log.reset(filesVersion);
@@ -89,13 +92,14 @@ export function openLog(options: OpenLogOptions): OpenedLog {
  * replica with peers automatically repairs damage that loses no record, because it could not open,
  * and so could not vote, otherwise.
  */
-function openWal(options: OpenLogOptions, hasPeers: boolean): Log {
+function openWal(options: OpenLogOptions, hasPeers: boolean, beforeCut: () => void): Log {
   const { fs, folder, clock, logger, segmentBytes, machine } = options;
   const open = (keepsFlushed = false): Log =>
     Log.open(fs, `${folder}/wal`, {
       clock,
       logger,
       keepsFlushed,
+      beforeCut,
       flushedVersion: machine.filesVersion,
       ...(segmentBytes === undefined ? {} : { segmentBytes }),
     });
@@ -109,7 +113,8 @@ function openWal(options: OpenLogOptions, hasPeers: boolean): Log {
     return open();
   } catch (error) {
     if (!hasPeers || !(error instanceof CorruptionError)) throw error;
-    if (repairLogWithoutLoss(fs, `${folder}/wal`, machine.filesVersion) === undefined) throw error;
+    const repaired = repairLogWithoutLoss(fs, `${folder}/wal`, machine.filesVersion, beforeCut);
+    if (repaired === undefined) throw error;
     logger.error('WAL', `${error.message}; no record is lost, and the WAL was rewritten`);
     return open();
   }

@@ -36,6 +36,8 @@ export interface ReplicaState {
    * was received.
    */
   readonly snapshotTime?: number;
+  /** Whether the WAL has lost its end, and no leader has restored it yet. See `core/cut-tail.ts`. */
+  readonly hasCutTail?: boolean;
 }
 
 /** The state file's name in the replica's folder. */
@@ -59,6 +61,8 @@ const COPY_BYTES = 4096;
 const COPIES = 2;
 /** The offset at which a copy's checksummed bytes begin. */
 const CHECKED_OFFSET = 12;
+/** The flag for `hasCutTail`. */
+const CUT_TAIL = 1;
 
 interface Copy {
   readonly state: ReplicaState;
@@ -108,6 +112,18 @@ export function hasCorruptCopy(fs: FileSystem, folder: string): boolean {
   return places.some(
     (at) => readCopy(path, bytes.subarray(at, at + COPY_BYTES), at) instanceof CorruptionError,
   );
+}
+
+/**
+ * Records that the WAL in `folder` is about to lose its end. This must come first, because the WAL
+ * shows no sign of it afterwards. Returns false if there is no state file, as for a replica that has
+ * never had a peer.
+ */
+export function saveCutTail(fs: FileSystem, folder: string): boolean {
+  const state = loadState(fs, folder);
+  if (state === undefined) return false;
+  saveState(fs, folder, { ...state, hasCutTail: true });
+  return true;
 }
 
 /** Durably replaces the state in `folder`. */
@@ -189,6 +205,7 @@ function readCopy(path: string, bytes: Uint8Array, at: number): Copy | Corruptio
   const hardState = { term: reader.f64(), votedFor: reader.i32() };
   const snapshotMetas = Array.from({ length: reader.u8() }, () => readSnapshotMeta(reader));
   const snapshotTime = format === FORMAT_VERSION ? reader.f64() : 0;
+  const flags = format === FORMAT_VERSION ? reader.u8() : 0;
   if (reader.error !== undefined || snapshotMetas.length === 0)
     return new CorruptionError(path, at + reader.offset, reader.error ?? 'no snapshot metadata');
   const state = {
@@ -196,13 +213,14 @@ function readCopy(path: string, bytes: Uint8Array, at: number): Copy | Corruptio
     hardState,
     snapshotMetas,
     ...(snapshotTime === 0 ? {} : { snapshotTime }),
+    ...((flags & CUT_TAIL) === 0 ? {} : { hasCutTail: true }),
   };
   return { state, sequence, at };
 }
 
 /** Encodes one copy, padded with zeros. */
 export function encodeState(
-  { owner, hardState, snapshotMetas, snapshotTime = 0 }: ReplicaState,
+  { owner, hardState, snapshotMetas, snapshotTime = 0, hasCutTail = false }: ReplicaState,
   sequence: number,
 ): Uint8Array {
   const body = new ByteWriter(COPY_BYTES);
@@ -213,6 +231,7 @@ export function encodeState(
   body.u8(snapshotMetas.length);
   for (const snapshotMeta of snapshotMetas) writeSnapshotMeta(body, snapshotMeta);
   body.f64(snapshotTime);
+  body.u8(hasCutTail ? CUT_TAIL : 0);
   const copy = new Uint8Array(COPY_BYTES);
   copy.set(body.view(), CHECKED_OFFSET);
   const head = new ByteWriter(CHECKED_OFFSET);

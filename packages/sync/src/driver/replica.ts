@@ -2,6 +2,7 @@ import { assert, dnodeOf, errorMessageOf, type NextRead, type TaosError } from '
 import { FIRST_INTERNAL_TYPE, type Log, type LogPiece, type LogRecord } from '@tdnode/wal';
 import { votersAndStandby } from '../core/config.ts';
 import { ReplicaCore, type PeerView } from '../core/core.ts';
+import { CUT_TAIL_WAIT_MS } from '../core/cut-tail.ts';
 import type { AppendRange, Input, Output } from '../core/step-types.ts';
 import type { ConfigAt, ConfigChange, Refusal, ReplicaId, Role } from '../core/types.ts';
 import type { Message } from '../messages/message.ts';
@@ -139,6 +140,16 @@ export class Replica {
       sent: (to, version) => this.#step({ kind: 'filesSent', to, version }),
     });
     this.#onConfigChanged();
+    if (state.hasCutTail === true && !this.isAlone && !takesOver) this.#warnOfCutTail();
+  }
+
+  #warnOfCutTail(): void {
+    const minutes = CUT_TAIL_WAIT_MS / 60_000;
+    const rule = `until a leader restores it, this replica votes only when all others have responded, or after ${minutes} minutes`;
+    this.#services.logger.warn(
+      'SYN',
+      `vgId:${this.#options.vgId}, the WAL has lost its end; ${rule}`,
+    );
   }
 
   /**
@@ -781,6 +792,7 @@ export class Replica {
     if (output.refused !== undefined) this.#refused = output.refused;
     if (output.hardState !== undefined) this.#stateFile.saveHardState(output.hardState);
     else if (output.messages.length > 0) this.#stateFile.saveDeferred();
+    if (output.endsCutTail === true) this.#stateFile.endCutTail();
     if (this.#role === 'master' && (output.role !== 'master' || output.term !== this.#term))
       this.#services.machine.reject(deposedError());
     if (output.truncateAfter !== undefined) this.#truncateAfter(output.truncateAfter);

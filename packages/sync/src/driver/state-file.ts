@@ -82,6 +82,11 @@ export class StateFile {
     return base;
   }
 
+  /** Records that the WAL no longer lacks what a cut has removed. */
+  endCutTail(): void {
+    this.#save({ ...this.#state, hasCutTail: false });
+  }
+
   /** Rewrites the file if one of its copies is corrupt. Returns whether it did. */
   repair(): boolean {
     if (!hasCorruptCopy(this.#fs, this.#folder)) return false;

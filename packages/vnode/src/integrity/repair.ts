@@ -9,7 +9,7 @@ import {
   type RepairReport,
 } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
-import { votersAndStandby, inspectReplica, replicas } from '@tdnode/sync';
+import { votersAndStandby, inspectReplica, replicas, saveCutTail } from '@tdnode/sync';
 import { repairStore, storeSummary } from '@tdnode/tsdb';
 import {
   createEmptyLog,
@@ -212,11 +212,12 @@ function replayChanges(fs: FileSystem, folder: string, metaStore: MetaStore, upT
 function repairWal({ fs, folder }: VnodeToRepair, flushedVersion: number, report: Report): void {
   const path = `${folder}/wal`;
   if (lostLogError(fs, folder, flushedVersion) !== undefined) {
+    saveCutTail(fs, folder);
     createEmptyLog(fs, path, flushedVersion);
     report.lost.push(`${path}: every version after ${flushedVersion}, if there were any`);
     return;
   }
-  const repaired = repairLog(fs, path, flushedVersion);
+  const repaired = repairLog(fs, path, flushedVersion, () => saveCutTail(fs, folder));
   if (repaired === undefined) return;
   report.aside.push(...repaired.aside);
   const { lost } = repaired;
