@@ -114,6 +114,8 @@ test.each([
   'select z, median(v), percentile(v / 4, 99), median(k), mode(v), hyperloglog(s) from long group by z',
   // One large set, and too many groups.
   'select sign(z) * k, count(distinct s), count(distinct ts) from m group by sign(z) * k',
+  // The set spills before the other groups arrive. Otherwise their free order would have them partitioned.
+  'select max(a), max(b), sum(a), count(*) from (select count(distinct s) a, count(distinct ts) b from long group by case when ts < 1700040000000 then -1 else k end)',
 ])('%s', (sql) => compare(sql, 0));
 
 const RANKS = [

@@ -63,7 +63,7 @@ export function drawGroup(random: Random): Group {
     machine: MACHINES[kind],
     config: { voters, learners: [], arbitrator },
     style: { ...drawStyle(kind, size, random), ...(isElectionHeavy ? SHORT_TIMES : TIMES) },
-    isArbitratorChanging: size <= 3 && random.next() < 0.1,
+    isArbitratorChanging: size <= 3 && random.next() < (size === 2 ? 0.3 : 0.1),
   };
 }
 

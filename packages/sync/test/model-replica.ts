@@ -89,6 +89,8 @@ export class ModelReplica {
   synced = 0;
   /** Whether `persist` leaves entries unsynced, as at `walLevel` 1. */
   syncsLater = false;
+  /** See `CoreStart.hasCutTail`. */
+  hasCutTail = false;
   core!: ReplicaCore;
   isUp = false;
   /** See `Output.superseded`. */
@@ -125,6 +127,7 @@ export class ModelReplica {
         configs,
         commit: this.files,
         takesOver,
+        hasCutTail: this.hasCutTail,
       },
       this.#options,
     );
@@ -146,6 +149,12 @@ export class ModelReplica {
     const unsure = this.log.lastVersion - Math.max(this.synced, this.log.base);
     this.log.entries.length -= Math.floor(random.next() * (unsure + 1));
     this.last = undefined;
+  }
+
+  /** Cuts a damaged tail off the log of a replica that is down, and with it `count` synced entries. */
+  cutTail(count: number): void {
+    this.log.entries.length -= count;
+    this.hasCutTail = true;
   }
 
   /** Replaces the replica with an empty learner, as after the loss of its disk. */
@@ -245,6 +254,7 @@ export class ModelReplica {
       return;
     }
     if (output.hardState !== undefined) this.hardState = output.hardState;
+    if (output.endsCutTail === true) this.hasCutTail = false;
     if (output.truncateAfter !== undefined) {
       log.entries.length = output.truncateAfter - log.base;
       this.durable = Math.min(this.durable, output.truncateAfter);

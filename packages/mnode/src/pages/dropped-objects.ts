@@ -1,6 +1,6 @@
 import { exactText, type Steps } from '@tdnode/common';
 import type { Dropped } from '@tdnode/contracts';
-import { REMOVED, TIME, type Page } from './page.ts';
+import { REMOVED, TIME, type Page, type ReadonlyPage } from './page.ts';
 import { PagedRows, rowOf } from './paged-rows.ts';
 import { mixed } from './table-names.ts';
 
@@ -145,7 +145,7 @@ export class DroppedObjects {
     return rows.find(hashOfId(id), (ordinal) => rows.pageOf(ordinal).uid(rowOf(ordinal)) === id);
   }
 
-  #count(page: Page, row: number, added: number): void {
+  #count(page: ReadonlyPage, row: number, added: number): void {
     if (page.groups[row] !== TABLE) return;
     addTo(this.#tablesByVgroup, page.vgIds[row]!, added);
     addTo(this.#tablesByChange, page.number(row, UNDO_ID), added);
@@ -203,7 +203,7 @@ class RowSummary implements DropSummary {
   }
 }
 
-function tableAt(page: Page, row: number): Dropped {
+function tableAt(page: ReadonlyPage, row: number): Dropped {
   const bytes = page.bytesOf(row);
   const nameEnd = LENGTH_BYTES + nameLengthAt(bytes, 0);
   const undoId = page.number(row, UNDO_ID);
@@ -224,7 +224,7 @@ function nameLengthAt(bytes: Uint8Array, at: number): number {
   return bytes[at]! | (bytes[at + 1]! << 8);
 }
 
-function hasName(page: Page, row: number, name: Uint8Array): boolean {
+function hasName(page: ReadonlyPage, row: number, name: Uint8Array): boolean {
   const start = page.start(row);
   if (nameLengthAt(page.bytes, start) !== name.length) return false;
   // Compare from the end, where the names of similar devices usually differ.

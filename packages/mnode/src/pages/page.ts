@@ -37,6 +37,14 @@ export interface PageColumns {
   bytes: Uint8Array;
 }
 
+/** The arrays that a page's owner changes in place. */
+type ChangedColumns = 'vgIds' | 'groups';
+
+/** A page that may belong to a snapshot. It has no means to be changed. */
+export type ReadonlyPage = Readonly<
+  Omit<Page, ChangedColumns | 'append'> & Record<ChangedColumns, ArrayLike<number>>
+>;
+
 /**
  * Rows in typed arrays. A page that belongs to a snapshot must not be changed; its owner changes a
  * `copy` instead.
@@ -103,7 +111,7 @@ export class Page implements PageColumns {
   }
 
   /** Whether the rows that `other` still has would fit in too. */
-  hasRoomFor(other: Page): boolean {
+  hasRoomFor(other: ReadonlyPage): boolean {
     const rows = this.rows + other.rows - other.removedRows;
     return rows <= PAGE_ROWS && this.usedBytes < PAGE_BYTES;
   }

@@ -1,5 +1,5 @@
 import { assert, type Steps } from '@tdnode/common';
-import { REMOVED, TIME, UID, type Page } from './page.ts';
+import { REMOVED, TIME, UID, type Page, type ReadonlyPage } from './page.ts';
 import { PagedRows, rowOf } from './paged-rows.ts';
 import {
   LEFT_OUT,
@@ -241,7 +241,7 @@ export class TableIndex {
     return { pages: this.#rows.freeze(), groups };
   }
 
-  #forEachPage(visit: (page: Page, firstOrdinal: number) => void): void {
+  #forEachPage(visit: (page: ReadonlyPage, firstOrdinal: number) => void): void {
     for (let position = 0; position < this.#rows.pageCount; position++) {
       const first = this.#rows.firstOrdinalAt(position);
       visit(this.#rows.pageOf(first), first);
@@ -252,7 +252,7 @@ export class TableIndex {
     return this.#rows.pageOf(ordinal).groups[rowOf(ordinal)]!;
   }
 
-  #ownerAt({ groups }: Page, row: number): Owner | undefined {
+  #ownerAt({ groups }: ReadonlyPage, row: number): Owner | undefined {
     return groups[row] === REMOVED ? undefined : this.#groups.all[groups[row]!]!.owner;
   }
 
@@ -296,6 +296,6 @@ export function listOf({ pages, groups }: FrozenIndex, owner: Owner = 'catalog')
   return new TableList(pages, supertableUids);
 }
 
-function hashOfRow(page: Page, row: number): number {
+function hashOfRow(page: ReadonlyPage, row: number): number {
   return hashName(page.bytes, page.start(row), page.ends[row]!);
 }

@@ -4,6 +4,7 @@
  * applied to a fresh copy of an in-memory mnode with a checkpoint and a WAL.
  */
 import { CorruptionError, silentLogger } from '@tdnode/common';
+import { inspectReplica } from '@tdnode/sync';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { responseOf, openHarness } from '../testing/harness.ts';
@@ -109,6 +110,15 @@ test('a damaged WAL loses its tail or fails to open; repair keeps earlier record
     expect(isDamaged(fs), where).toBe(false);
   }
   expect(refused).toBeGreaterThan(10);
+});
+
+test('a repair records that it has cut off a torn tail', () => {
+  const fs = copyOf(disk);
+  fs.damage(LOG, (bytes) => bytes.subarray(0, -3));
+  expect(repairMnode(fs, DIR, () => used).failed).toEqual([]);
+  expect(inspectReplica(fs, DIR)!.hasCutTail).toBe(true);
+  expect(known(fs)).not.toBe('corrupt');
+  expect(inspectReplica(fs, DIR)!.hasCutTail).toBe(false); // it is the only mnode
 });
 
 test('a damaged checkpoint fails to open, and cannot be repaired once the WAL is trimmed', () => {

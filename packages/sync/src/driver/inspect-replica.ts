@@ -14,6 +14,8 @@ export interface ReplicaSummary {
   readonly lastVersion: number;
   /** The log has every version after this one. */
   readonly logStart: number;
+  /** Whether the log has lost its end, and no leader has restored it yet. */
+  readonly hasCutTail: boolean;
 }
 
 /**
@@ -36,7 +38,7 @@ export function inspectReplica(fs: FileSystem, folder: string): ReplicaSummary |
   const first = fs.exists(`${folder}/wal`) ? firstLogVersion(fs, `${folder}/wal`) : undefined;
   const start =
     state.snapshotMetas.find(({ version }) => version >= (first ?? 0) - 1) ?? snapshotMeta;
-  return { config, lastVersion, logStart: start.version };
+  return { config, lastVersion, logStart: start.version, hasCutTail: state.hasCutTail === true };
 }
 
 /**

@@ -55,7 +55,7 @@ export class Inode {
   }
 
   /** The bytes that the disk has once the system has written all that it still means to write. */
-  writtenBack(): Uint8Array {
+  writtenBack(): Uint8Array<ArrayBuffer> {
     return this.#withoutAbandoned(this.visible().slice());
   }
 

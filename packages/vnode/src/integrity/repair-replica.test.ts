@@ -1,5 +1,6 @@
 /** What a repair marks, keeps and refuses, depending on whether other replicas exist. */
 import { CorruptionError } from '@tdnode/common';
+import { inspectReplica } from '@tdnode/sync';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import {
@@ -50,6 +51,16 @@ test.each([
   const { aside } = repairVnode({ fs, ...vnode });
   expect(marksOn(fs)).toEqual(marks);
   expect(aside.map((kept) => fs.readFile(kept).slice(-8))).toContainEqual(damaged);
+});
+
+test.each(['corrupt', 'missing'])('a repair of a %s WAL records that its tail is cut', (kind) => {
+  const fs = withPeers();
+  const paths = fs.list(`${FOLDER}/wal`).map((name) => `${FOLDER}/wal/${name}`);
+  if (kind === 'corrupt') corrupt(fs, paths[0]!, { kind: 'flip', at: 40 });
+  else for (const path of paths) fs.unlink(path);
+  expect(inspectReplica(fs, FOLDER)!.hasCutTail).toBe(false);
+  expect(repairVnode({ fs, ...vnode }).lost).toHaveLength(1);
+  expect(inspectReplica(fs, FOLDER)!.hasCutTail).toBe(true);
 });
 
 test('a damaged last record of the meta log is kept', () => {
