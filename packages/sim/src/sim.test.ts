@@ -23,7 +23,7 @@ const firstSeeds = Array.from({ length: SEEDS / SEEDS_PER_TEST }, (_, i) => 1 + 
 
 function sumOf(
   reports: readonly SeedReport[],
-  key: 'failOvers' | 'installs' | 'changes' | 'crashes' | 'damagedFiles',
+  key: 'failOvers' | 'installs' | 'changes' | 'crashes' | 'damagedFiles' | 'zeroedLogs',
 ): number {
   return reports.reduce((sum, report) => sum + report[key], 0);
 }
@@ -42,6 +42,7 @@ test.each(firstSeeds)(
     expect(sumOf(reports, 'crashes')).toBeGreaterThan(5 * SEEDS_PER_TEST);
     expect(sumOf(reports, 'installs')).toBeGreaterThan(10);
     expect(sumOf(reports, 'damagedFiles')).toBeGreaterThan(10);
+    expect(sumOf(reports, 'zeroedLogs')).toBeGreaterThan(0);
     expect(sumOf(reports, 'changes')).toBeGreaterThan(10);
     for (const kind of MACHINES)
       expect(reports.filter(({ machine }) => machine === kind).length).toBeGreaterThan(3);

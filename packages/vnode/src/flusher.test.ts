@@ -29,3 +29,31 @@ test('new tables are saved early without rows, and otherwise fill the budget of 
   const { size } = host.vnode.meta.tables;
   host.inEveryState(() => expect(host.vnode.meta.tables.size).toBe(size));
 });
+
+test('a sole replica that retains its WAL installs no files that are ahead of the synced WAL', () => {
+  const host = new SoleVnode({ walLevel: 1, fsync: 180_000 });
+  const syncs: (() => void)[] = [];
+  host.disk.later = (work) => void syncs.push(work);
+  host.restart();
+  host.configure({ feedKeep: { ms: 3_600_000, bytes: MIB } });
+  host.insert({ at: 0, v: 1 });
+  const { vnode } = host;
+  vnode.flushUpTo(vnode.appliedVersion);
+  const work = (): void => {
+    vnode.tick();
+    vnode.runSlice(Infinity);
+  };
+  work();
+  // The sync of the WAL comes first, and stays pending while all later ones end.
+  const endWalSync = syncs.shift()!;
+  const finish = (): number => {
+    for (let round = 0; round < 10; round++) {
+      for (const end of syncs.splice(0)) end();
+      work();
+    }
+    return vnode.store.flushedVersion;
+  };
+  expect(finish()).toBe(0);
+  endWalSync();
+  expect(finish()).toBe(vnode.appliedVersion);
+});

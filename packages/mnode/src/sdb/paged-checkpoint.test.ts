@@ -302,6 +302,51 @@ test.each([Level.pagedCheckpoints, Level.pagedCheckpoints - 1])(
   },
 );
 
+test("a power failure while another mnode's checkpoint is installed leaves one of the two", () => {
+  const sender = Bench.withTables(100);
+  sender.checkpoint();
+  const snapshot = sender.machine.openSnapshot();
+  const disk = new MemoryFileSystem();
+  const bench = Bench.withTables(50, { fs: new FaultyFileSystem(disk) });
+  bench.checkpoint();
+  const allowed = [digestOf(bench.machine.state), digestOf(sender.machine.state)];
+  const staged = stage(snapshot, disk);
+  disk.syncAll();
+  const found = new Set();
+  bench.fs.onOperation = () => {
+    for (let seed = 0; seed < 12; seed++)
+      found.add(
+        digestOn(disk.crash({ data: 'drop', names: 'random', random: seededRandom(seed) })),
+      );
+  };
+  bench.machine.install(staged, snapshot.version);
+  expect([...found]).toEqual(allowed);
+});
+
+test('a checkpoint whose sync fails in the background is not installed', () => {
+  const disk = new MemoryFileSystem();
+  const bench = Bench.withTables(20 * PAGE_ROWS, { fs: new FaultyFileSystem(disk) });
+  disk.later = (work) => void bench.tasks.push(work);
+  bench.fs.fail({ operation: 'sync', code: 'EIO' });
+  expect(() => bench.checkpoint()).toThrow('EIO: syncLater');
+  expect(bench.machine.filesVersion).toBe(0);
+  bench.checkpoint();
+  expect(digestOn(disk.crash({ data: 'drop', names: 'drop' }))).toBe(digestOf(bench.machine.state));
+});
+
+test('a rollback discards a checkpoint that is due, and one that is being written', () => {
+  const bench = Bench.withTables(20 * PAGE_ROWS);
+  bench.take({ kind: 'told' });
+  bench.machine.writeDue(() => expect.unreachable('it was rolled back'));
+  bench.take({ kind: 'told' });
+  bench.machine.rollback(0, []);
+  while (bench.tasks.length > 0) bench.tasks.shift()();
+  expect([bench.machine.isCheckpointing, bench.fs.exists(`${DIR}/checkpoint`)]).toEqual([
+    false,
+    false,
+  ]);
+});
+
 test('a cancelled reading closes its file, and stops', () => {
   const { bench, prepared } = receivingLargeSnapshot();
   expect(bench.fs.openPaths).toHaveLength(1);

@@ -112,6 +112,21 @@ test('a replica that is ahead is waited for as long as it is heard', () => {
   expect(leaderWith(model)).toBe(1);
 });
 
+test('the wait begins anew after a leader that has not restored the tail', () => {
+  const model = groupOf({ voters: [1, 2, 3] });
+  writeAndStop(model, [3]);
+  const damaged = model.replica(2);
+  damaged.cutTail(2);
+  leaderWith(model, 2);
+  run(model, WAIT_TICKS);
+  const marks = { commit: 0, final: 0, wanted: 0, sentVersion: 0 };
+  damaged.step({
+    kind: 'message',
+    message: { kind: 'heartbeat', from: 1, to: 2, term: 1, ...marks },
+  });
+  expect(leaderWith(model, 3)).toBeUndefined();
+});
+
 test('a forced takeover does not wait', () => {
   const model = groupOf({ voters: [1, 2, 3] });
   writeAndStop(model);

@@ -12,10 +12,14 @@ import {
 } from '@tdnode/testkit';
 import { RECORD_HEADER_BYTES, readRecordHeader, recordBytes, type LogRecord } from '@tdnode/wal';
 import { NO_REPLICA, type ReplicaId } from '../core/types.ts';
+import { bootstrapReplica } from './bootstrap-replica.ts';
 import { encodeFrameHead, readFrame } from './frames.ts';
+import { inspectReplica } from './inspect-replica.ts';
 import type { ReplicaOptions } from './replica-services.ts';
+import { loadState } from './replica-state.ts';
 import { Replica } from './replica.ts';
 import type { StateMachine } from './state-machine.ts';
+import { isTakeOverRequested, orderTakeOver } from './take-over.ts';
 
 class Machine implements StateMachine {
   readonly filesVersion = 0;
@@ -427,4 +431,106 @@ test('a vote is on the disk before it is sent', () => {
       ({ frame }) => new DataView(frame.buffer, frame.byteOffset).getUint32(16, true) <= term + 1,
     ),
   ).toBe(true);
+});
+
+const THREE = { voters: [1, 2, 3], learners: [], arbitrator: false };
+
+/** Ticks `leader` until it leads and has sent a few heartbeats. */
+function lead(leader: Host, hosts: readonly Host[]): void {
+  for (let i = 0; i < 40; i++) {
+    leader.replica.tick();
+    exchange(hosts);
+  }
+  expect(leader.replica.role).toBe('master');
+}
+
+test('a deposed leader applies the entries that replace its own, and takes none for acknowledged', () => {
+  const hosts = [1, 2, 3].map((id) => new Host(id, { config: THREE }));
+  const [old, next, third] = hosts as [Host, Host, Host];
+  lead(old, hosts);
+  const common = old.replica.lastVersion;
+  old.write(7, 7, 7);
+  old.replica.persist();
+  expect(old.replica.acknowledged).toBe(common + 3);
+  old.sent.length = 0;
+  for (let i = 0; i < 10; i++) third.replica.tick(); // it stops waiting for the old leader
+  lead(next, hosts);
+  next.write(9);
+  lead(next, hosts);
+  expect([old.machine.applied, old.replica.acknowledged]).toEqual([[9], common]);
+});
+
+test('walLevel 1: a config is synced before it is sent, and before it is acknowledged', () => {
+  const hosts = [1, 2, 3].map((id) => new Host(id, { config: THREE, durability: 'written' }));
+  const leader = hosts[0]!;
+  lead(leader, hosts);
+  expect(leader.replica.change({ kind: 'addLearner', id: 4 })).toBeUndefined();
+  leader.replica.persist();
+  exchange(hosts);
+  for (const { disk } of hosts) {
+    const { config } = inspectReplica(disk.crash({ data: 'drop', names: 'keep' }), '/')!;
+    expect(config.learners).toEqual([4]);
+  }
+});
+
+test('a single replica that cannot save its term does not take a second, and keeps serving', () => {
+  const host = new Host(1);
+  host.fs.fail({ operation: 'create', code: 'ENOSPC' });
+  expect(() => host.replica.change({ kind: 'addLearner', id: 2 })).toThrow('ENOSPC');
+  host.write(7);
+  host.replica.persist();
+  expect([host.replica.isAlone, host.machine.acknowledged]).toEqual([true, 1]);
+});
+
+test('walLevel 1: a single replica syncs its log before it takes a second', () => {
+  const host = new Host(1, { durability: 'written' });
+  host.write(7);
+  host.replica.persist();
+  host.replica.change({ kind: 'addLearner', id: 2 });
+  expect(host.replica.syncedVersion).toBe(1);
+});
+
+test('metadata that a single replica has deferred is saved before its next message', () => {
+  const host = new Host(1);
+  const { replica } = host;
+  for (const kind of ['addLearner', 'remove'] as const) {
+    replica.change({ kind, id: 2 });
+    replica.persist();
+  }
+  host.write(7, 8);
+  replica.persist();
+  replica.prepareFlush(3);
+  host.fs.fail({ operation: 'write', code: 'ENOSPC', pathPart: '.log' });
+  replica.change({ kind: 'addLearner', id: 2 });
+  replica.prepareFlush(4);
+  const lastSaved = (): number => loadState(host.disk, '/')!.snapshotMetas.at(-1)!.version;
+  expect(lastSaved()).toBe(3);
+  host.sent.length = 0;
+  host.clock.advance(1000);
+  replica.tick();
+  replica.persist();
+  expect([host.sent.length > 0, lastSaved()]).toEqual([true, 4]);
+});
+
+test('a power failure after a forced takeover neither undoes nor repeats it', () => {
+  const disk = new MemoryFileSystem();
+  bootstrapReplica(disk, '/', { owner: 1, config: THREE });
+  orderTakeOver(disk, '/');
+  expect(new Host(1, {}, { disk }).replica.role).toBe('master');
+  const after = disk.crash({ data: 'drop', names: 'drop' });
+  expect(isTakeOverRequested(after, '/')).toBe(false);
+  expect(inspectReplica(after, '/')!.config.voters).toEqual([1]);
+});
+
+test('a cut tail is forgotten once the leader has restored it', () => {
+  const hosts = [1, 2, 3].map((id) => new Host(id, { config: THREE }));
+  const [leader, { disk }] = hosts as [Host, Host];
+  lead(leader, hosts);
+  leader.write(7);
+  exchange(hosts);
+  disk.damage(`/wal/${disk.list('/wal')[0]!}`, (bytes) => bytes.fill(0, -recordBytes(8)));
+  hosts[1] = new Host(2, { config: THREE }, { disk });
+  expect(inspectReplica(disk, '/')!.hasCutTail).toBe(true);
+  lead(leader, hosts);
+  expect([inspectReplica(disk, '/')!.hasCutTail, hosts[1].machine.applied]).toEqual([false, [7]]);
 });
