@@ -1,13 +1,14 @@
-/** One damaged block at the end of one replica's WAL loses nothing, although another replica is behind. */
+/** Elections after the WALs of a dnode have lost their ends. */
 import { startCluster, waitForLog, type LocalDnode } from '@tdnode/testcluster';
-import { sql, until } from '@tdnode/testkit';
+import { endPoint, sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
+import { prepareTakeOver, scheduleTakeOver } from '../src/take-over/take-over.ts';
 
 const BLOCK_BYTES = 4096;
+const WALS = ['/data/mnode/wal', '/data/vnode/vnode2/wal'];
 
-function zeroLastBlock({ fs }: LocalDnode, folder: string): void {
-  const name = fs.list(folder).findLast((one) => one.endsWith('.log'))!;
-  fs.damage(`${folder}/${name}`, (bytes) => bytes.fill(0, -BLOCK_BYTES));
+function newestSegment({ fs }: LocalDnode, folder: string): string {
+  return `${folder}/${fs.list(folder).findLast((name) => name.endsWith('.log'))!}`;
 }
 
 test('the mnode and the vnode wait for the intact copy, also after a second restart', async () => {
@@ -24,8 +25,8 @@ test('the mnode and the vnode wait for the intact copy, also after a second rest
   for (const statement of ['insert into d.t values (now, 7)', "create user later pass 'secret'"])
     await until(async () => (await intact.sql(statement)).status === 'succ');
   await Promise.all([intact.kill(), damaged.kill()]);
-  for (const folder of ['/data/mnode/wal', '/data/vnode/vnode2/wal'])
-    zeroLastBlock(damaged, folder);
+  for (const folder of WALS)
+    damaged.fs.damage(newestSegment(damaged, folder), (bytes) => bytes.fill(0, -BLOCK_BYTES));
 
   await damaged.start();
   for (const vgId of [1, 2]) await waitForLog(damaged, `vgId:${vgId}, the WAL has lost its end`);
@@ -36,4 +37,24 @@ test('the mnode and the vnode wait for the intact copy, also after a second rest
   await until(async () => (await intact.sql('show cluster alive')).data?.[0]?.[0] === 1);
   expect(await sql(intact, 'select count(*) from d.t where v = 7')).toEqual([[1]]);
   expect((await sql(intact, 'show users')).map(([name]) => name)).toContain('later');
+});
+
+test('a takeover ends the wait for a host that is gone, although a majority is left', async () => {
+  const cluster = await startCluster({ dnodes: 3, settings: { numOfMnodes: 3 } });
+  const [gone, torn, other] = cluster.dnodes as [LocalDnode, LocalDnode, LocalDnode];
+  await sql(gone, 'create database d replica 3 quorum 2 vgroups 1 wal 2 fsync 0');
+  await sql(gone, 'create table d.t (ts timestamp, v int)');
+  await until(async () => (await sql(gone, 'show cluster alive'))[0]![0] === 1);
+  await sql(gone, 'insert into d.t values (now, 7)');
+  await Promise.all(cluster.dnodes.map((dnode) => dnode.kill()));
+  for (const folder of WALS)
+    torn.fs.damage(newestSegment(torn, folder), (bytes) => Buffer.concat([bytes, Buffer.alloc(9)]));
+  await Promise.all([torn.start(), other.start()]);
+  await cluster.advance(10_000);
+  expect((await other.sql('show dnodes')).status).toBe('error');
+
+  await torn.stop();
+  scheduleTakeOver(torn.fs, prepareTakeOver(torn.fs, '/data', [], endPoint(gone)));
+  await torn.startServing();
+  await until(async () => (await torn.sql('select v from d.t')).data?.[0]?.[0] === 7);
 });

@@ -20,7 +20,7 @@ export type { Message } from './messages/message.ts';
 export { Arbitrator } from './driver/arbitrator.ts';
 export { stateFileCorruption, bootstrapReplica, hasReplica } from './driver/bootstrap-replica.ts';
 export type { InitialState } from './driver/bootstrap-replica.ts';
-export { saveCutTail } from './driver/replica-state.ts';
+export { forgetCutTail, saveCutTail } from './driver/replica-state.ts';
 export { CUT_TAIL_WAIT_MS } from './core/cut-tail.ts';
 export { inspectReplica, replicaIdIn } from './driver/inspect-replica.ts';
 export { orderTakeOver } from './driver/take-over.ts';

@@ -1,5 +1,5 @@
 import { dnodeOf } from '@tdnode/common';
-import { votersAndStandby, type Config } from '@tdnode/sync';
+import { replicas, votersAndStandby, type Config } from '@tdnode/sync';
 
 /** A vgroup's replica on this dnode. */
 export interface LocalCopy {
@@ -8,9 +8,11 @@ export interface LocalCopy {
   readonly name: string;
   readonly config: Config;
   readonly lastVersion: number;
+  /** Whether its WAL has lost its end, so that it waits for all other replicas before it votes. */
+  readonly hasCutTail: boolean;
 }
 
-/** The local replicas whose vgroups have lost their majority. */
+/** The local replicas whose vgroups have lost their majority, or wait for a lost dnode. */
 export interface TakeOverPlan {
   /** The replicas that this dnode takes over. */
   readonly taken: readonly LocalCopy[];
@@ -19,6 +21,8 @@ export interface TakeOverPlan {
    * never caught up or are being resynchronized.
    */
   readonly incomplete: readonly LocalCopy[];
+  /** The replicas with a cut tail that stop waiting. Their vgroups still have a majority, and elect a leader. */
+  readonly released: readonly LocalCopy[];
 }
 
 /**
@@ -36,8 +40,11 @@ export function planTakeOver(
   });
   const isComplete = ({ config }: LocalCopy): boolean =>
     votersAndStandby(config).some((id) => dnodeOf(id) === self);
+  const awaitsGone = ({ config, hasCutTail }: LocalCopy): boolean =>
+    hasCutTail && replicas(config).some((id) => gone.has(dnodeOf(id)));
   return {
     taken: waiting.filter(isComplete),
     incomplete: waiting.filter((copy) => !isComplete(copy)),
+    released: copies.filter((copy) => awaitsGone(copy) && !waiting.includes(copy)),
   };
 }

@@ -4,7 +4,7 @@
  */
 import { CorruptionError, ErrorCode, TaosError, type FileSystem } from '@tdnode/common';
 import { MNODE_VGID } from '@tdnode/mnode';
-import { inspectReplica, orderTakeOver } from '@tdnode/sync';
+import { inspectReplica, orderTakeOver, forgetCutTail } from '@tdnode/sync';
 import { ambiguousCopies, findVnodes, readConfig } from '@tdnode/vnode';
 import { IdentityFiles, type DnodeEndPoint } from '../state/identity.ts';
 import { planTakeOver, type LocalCopy, type TakeOverPlan } from './plan.ts';
@@ -48,10 +48,11 @@ export function prepareTakeOver(
 
 /**
  * Writes a marker file into each replica of `taken`, so that it takes over its vgroup at the next
- * start.
+ * start, and lets those of `released` vote at once.
  */
-export function scheduleTakeOver(fs: FileSystem, { taken, folders }: TakeOver): void {
+export function scheduleTakeOver(fs: FileSystem, { taken, released, folders }: TakeOver): void {
   for (const { vgId } of taken) orderTakeOver(fs, folders.get(vgId)!);
+  for (const { vgId } of released) forgetCutTail(fs, folders.get(vgId)!);
 }
 
 function findGone(name: string, dnodes: readonly DnodeEndPoint[], self: number): DnodeEndPoint {

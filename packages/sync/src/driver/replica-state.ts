@@ -126,6 +126,12 @@ export function saveCutTail(fs: FileSystem, folder: string): boolean {
   return true;
 }
 
+/** Undoes `saveCutTail`, because the replicas that may have the lost entries will not return. */
+export function forgetCutTail(fs: FileSystem, folder: string): void {
+  const state = loadState(fs, folder);
+  if (state !== undefined) saveState(fs, folder, { ...state, hasCutTail: false });
+}
+
 /** Durably replaces the state in `folder`. */
 export function saveState(fs: FileSystem, folder: string, state: ReplicaState): void {
   const path = `${folder}/${STATE_FILE}`;

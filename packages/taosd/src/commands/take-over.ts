@@ -32,7 +32,7 @@ export async function runTakeOver(request: TakeOverRequest): Promise<number> {
     const takeOver = prepareTakeOver(nodeFileSystem, disks.primary, disks.secondary, request.gone);
     const names = takeOver.gone.map(({ endPoint }) => endPoint).join(' and ');
     takeOverLines(takeOver).forEach(print);
-    if (takeOver.taken.length === 0) {
+    if (takeOver.taken.length + takeOver.released.length === 0) {
       print(`nothing on this dnode can be taken over from ${names}`);
       return takeOver.incomplete.length === 0 ? 0 : 1;
     }
@@ -49,13 +49,16 @@ export async function runTakeOver(request: TakeOverRequest): Promise<number> {
 }
 
 /** Lists the local replicas and describes the possible data loss. */
-function takeOverLines({ taken, incomplete, gone }: TakeOver): string[] {
-  if (taken.length + incomplete.length === 0) return [];
+function takeOverLines({ taken, incomplete, released, gone }: TakeOver): string[] {
+  if (taken.length + incomplete.length + released.length === 0) return [];
   const row = (vgId: number | string, name: string, state: number | string): string =>
     `${String(vgId).padEnd(6)}  ${name.padEnd(20)}  ${state}`;
   return [
     row('vgId', 'database', 'last version here'),
     ...taken.map(({ vgId, name, lastVersion }) => row(vgId, name, lastVersion)),
+    ...released.map(({ vgId, name, lastVersion }) =>
+      row(vgId, name, `${lastVersion}, stops waiting`),
+    ),
     ...incomplete.map(({ vgId, name }) => row(vgId, name, 'incomplete, left unchanged')),
     ...gone.map(({ endPoint, lostAt }) => {
       const when = lostAt === undefined ? 'not known' : new Date(lostAt).toISOString();
