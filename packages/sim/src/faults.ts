@@ -1,14 +1,18 @@
 import { ARBITRATOR, votersAndStandby, type ReplicaId } from '@tdnode/sync';
-import { NO_CRASH_POINTS, type Cluster } from './cluster.ts';
+import type { Cluster } from './cluster.ts';
+import { NO_CRASH_POINTS } from './crash-points.ts';
 import { NO_NETWORK_FAULTS } from './network.ts';
 import type { SimNode } from './node.ts';
 import { stopGracefully } from './planned-stop.ts';
+import { zeroLogEndSoon } from './zeroed-log-end.ts';
 
 /** The base interval between faults. Each seed scales it by ¼ to 2. */
 const FAULT_MS = 120;
-/** The probability that a seed enables each crash point. It is higher in election-heavy groups. */
+/** The probability that a seed enables each crash point of elections. It is higher in election-heavy groups. */
 const CRASH_POINT_SHARE = 0.1;
 const CRASH_POINT_SHARE_ELECTION_HEAVY = 0.6;
+/** The same for the crash points that cut the power, whose moments are rare. */
+const POWER_POINT_SHARE = 0.5;
 /**
  * The probability that a seed enables a kind of fault, and that it boosts that kind by
  * `FOCUS_FACTOR`.
@@ -29,6 +33,8 @@ const PAUSE_MS_MAX = 300;
 const SYNC_MS_MAX = 150;
 /** The paths that a full disk affects: WAL segments only, or all files. */
 const FULL_FOR = ['.log', ''] as const;
+/** The paths whose sync may fail: WAL and meta log segments, the state file, staged files, or any. */
+const UNSYNCABLE = ['.log', '.log', '/replica', '.part', ''] as const;
 const DAY_MS = 24 * 3600 * 1000;
 /** The maximum wall clock errors: a second, a day, a year. */
 const SKEWS_MS = [1000, DAY_MS, 365 * DAY_MS] as const;
@@ -65,6 +71,8 @@ export class Faults {
     cluster.crashPoints = {
       voting: random.next() < crashPointShare,
       leading: random.next() < crashPointShare,
+      truncating: random.next() < POWER_POINT_SHARE,
+      changingMembers: random.next() < POWER_POINT_SHARE,
     };
     this.#setNetwork();
     this.#next();
@@ -84,11 +92,12 @@ export class Faults {
       { weight: 3, run: () => this.#storm() },
       { weight: 4, run: () => this.#stopWrites() },
       { weight: 5, run: (node) => this.#fillDisk(node) },
-      { weight: 2, run: (node) => node.failSync() },
+      { weight: 8, run: (node) => this.#failSync(node) },
       { weight: 3, run: (node) => this.#slowDisk(node) },
       { weight: 3, run: (node) => this.#setClock(node) },
       { weight: 2, run: () => cluster.blackout(drawDurationMs()) },
       { weight: 8, run: (node) => this.#corruptLog(node) },
+      { weight: 8, run: () => zeroLogEndSoon(cluster, () => this.#isOn) },
       { weight: cluster.group.kind === 'list' ? 0 : 40, run: (node) => this.#damageFile(node) },
       { weight: cluster.group.kind === 'list' ? 0 : 8, run: () => cluster.damage.scrub() },
       { weight: 28, run: (node) => this.#flush(node) },
@@ -242,6 +251,21 @@ export class Faults {
     node.fillDisk(times, this.#cluster.pick(FULL_FOR)!);
   }
 
+  /**
+   * Fails a sync, and starts a new process on the same page cache. The power fails only after that
+   * process has had time to acknowledge writes that lie behind the bytes of the failed sync.
+   */
+  #failSync(node: SimNode): void {
+    const cluster = this.#cluster;
+    node.failSync(cluster.pick(UNSYNCABLE)!);
+    cluster.queue.after(this.#drawDurationMs(), () => {
+      cluster.restart(node);
+      cluster.queue.after(this.#drawDurationMs(), () => {
+        if (this.#isOn) cluster.cutPower(node, this.#drawDurationMs());
+      });
+    });
+  }
+
   #slowDisk(node: SimNode): void {
     const { queue, random } = this.#cluster;
     node.syncMsMax = SYNC_MS_MAX * random.next() ** 2;
@@ -278,13 +302,12 @@ export class Faults {
   /** The voters, if there are three or more and no earlier damage is left. */
   #damageable(): SimNode[] {
     const cluster = this.#cluster;
-    const { corrupted, leader, nodes } = cluster;
-    if (corrupted !== undefined && nodes.has(corrupted.node.id) && corrupted.isLeft()) return [];
-    cluster.corrupted = undefined;
+    const { leader, nodes } = cluster;
+    if (cluster.hasOpenDamage) return [];
     const { config, commit = 0 } = leader?.replica ?? {};
     const members = config !== undefined && config.version <= commit ? config.config.voters : [];
     const voters = members.flatMap((id) => (cluster.leaving.has(id) ? [] : (nodes.get(id) ?? [])));
-    return voters.length < 3 || cluster.damage.isOpen ? [] : voters;
+    return voters.length < 3 ? [] : voters;
   }
 
   #offerNeedlessSnapshots(node: SimNode): void {
@@ -320,7 +343,7 @@ export class Faults {
         : NODES_MAX;
     if (count < countMax && random.next() < 0.55) {
       this.#cluster.addMember(leader);
-    } else if (this.#cluster.corrupted === undefined && !this.#cluster.damage.isOpen) {
+    } else if (!this.#cluster.hasOpenDamage) {
       // A group that started with several voters keeps at least two, so that one can take over.
       const removable = group.config.voters.length === 1 || voters.length > 2 ? voters : [];
       const id = this.#cluster.pick([...removable, ...learners].filter((one) => one !== leader.id));
@@ -334,7 +357,7 @@ export class Faults {
    */
   #remove(leader: SimNode, id: ReplicaId): void {
     this.#cluster.act(leader, () => {
-      if (this.#cluster.corrupted !== undefined || this.#cluster.damage.isOpen) return;
+      if (this.#cluster.hasOpenDamage) return;
       this.#cluster.leaving.add(id);
       leader.act((process) => process.change({ kind: 'remove', id }), true);
     });

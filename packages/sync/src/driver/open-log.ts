@@ -6,7 +6,8 @@ import { ReplicaLog } from './replica-log.ts';
 import type { StateMachine } from './state-machine.ts';
 import {
   STATE_FILE,
-  loadState,
+  recoverState,
+  saveCutTail,
   saveState,
   type SnapshotMeta,
   type ReplicaState,
@@ -58,10 +59,7 @@ export interface OpenedLog {
 export function openLog(options: OpenLogOptions): OpenedLog {
   const { fs, folder, machine } = options;
   const { filesVersion } = machine;
-  // The previous process may have been killed between a rename and its sync, so make the folder
-  // durable before reading it.
-  fs.syncFolder(folder);
-  const found = withCheckedOwner(options, loadState(fs, folder) ?? initialState(options));
+  const found = withCheckedOwner(options, recoverState(fs, folder) ?? initialState(options));
   const saved = found.snapshotMetas.findLast(({ version }) => version === filesVersion);
   const last = found.snapshotMetas.at(-1)!;
   if (saved === undefined && !isOnlyMember(last.config.config, found.owner))
@@ -72,9 +70,11 @@ export function openLog(options: OpenLogOptions): OpenedLog {
     );
   const snapshotMeta = saved ?? { ...last, version: filesVersion };
   const older = found.snapshotMetas.filter(({ version }) => version < filesVersion);
-  const state = { ...found, snapshotMetas: [...older, snapshotMeta] };
+  let state: ReplicaState = { ...found, snapshotMetas: [...older, snapshotMeta] };
   if (last.version > filesVersion) saveState(fs, folder, state);
-  const log = openWal(options, !isOnlyMember(last.config.config, found.owner));
+  const log = openWal(options, !isOnlyMember(last.config.config, found.owner), () => {
+    if (saveCutTail(fs, folder)) state = { ...state, hasCutTail: true };
+  });
   log.raiseTime(state.snapshotTime ?? 0);
   try {
     if (saved !== undefined && contradicts(log, saved)) log.reset(filesVersion);
@@ -92,13 +92,14 @@ export function openLog(options: OpenLogOptions): OpenedLog {
  * replica with peers automatically repairs damage that loses no record, because it could not open,
  * and so could not vote, otherwise.
  */
-function openWal(options: OpenLogOptions, hasPeers: boolean): Log {
+function openWal(options: OpenLogOptions, hasPeers: boolean, beforeCut: () => void): Log {
   const { fs, folder, clock, logger, segmentBytes, machine } = options;
   const open = (keepsFlushed = false): Log =>
     Log.open(fs, `${folder}/wal`, {
       clock,
       logger,
       keepsFlushed,
+      beforeCut,
       flushedVersion: machine.filesVersion,
       ...(segmentBytes === undefined ? {} : { segmentBytes }),
     });
@@ -112,7 +113,8 @@ function openWal(options: OpenLogOptions, hasPeers: boolean): Log {
     return open();
   } catch (error) {
     if (!hasPeers || !(error instanceof CorruptionError)) throw error;
-    if (repairLogWithoutLoss(fs, `${folder}/wal`, machine.filesVersion) === undefined) throw error;
+    const repaired = repairLogWithoutLoss(fs, `${folder}/wal`, machine.filesVersion, beforeCut);
+    if (repaired === undefined) throw error;
     logger.error('WAL', `${error.message}; no record is lost, and the WAL was rewritten`);
     return open();
   }

@@ -36,6 +36,8 @@ export interface ReplicaState {
    * was received.
    */
   readonly snapshotTime?: number;
+  /** Whether the WAL has lost its end, and no leader has restored it yet. See `core/cut-tail.ts`. */
+  readonly hasCutTail?: boolean;
 }
 
 /** The state file's name in the replica's folder. */
@@ -59,6 +61,8 @@ const COPY_BYTES = 4096;
 const COPIES = 2;
 /** The offset at which a copy's checksummed bytes begin. */
 const CHECKED_OFFSET = 12;
+/** The flag for `hasCutTail`. */
+const CUT_TAIL = 1;
 
 interface Copy {
   readonly state: ReplicaState;
@@ -75,16 +79,24 @@ interface Copy {
 export function loadState(fs: FileSystem, folder: string): ReplicaState | undefined {
   const path = `${folder}/${STATE_FILE}`;
   if (!fs.exists(path)) return undefined;
-  // The previous process may have been killed between a write and its sync, so make the file
-  // durable before reading it.
-  const handle = fs.open(path, 'write');
-  try {
-    handle.sync();
-  } finally {
-    handle.close();
-  }
   const newest = newestCopy(path, fs.readFile(path));
   if (newest instanceof CorruptionError) throw newest;
+  return newest.state;
+}
+
+/**
+ * Like `loadState`, but makes the state durable, so that the replica can rely on it. Its save may
+ * have been interrupted, or its sync may have failed. In that case only writing it again helps.
+ */
+export function recoverState(fs: FileSystem, folder: string): ReplicaState | undefined {
+  // The previous process may have been killed between a rename and its sync.
+  fs.syncFolder(folder);
+  const path = `${folder}/${STATE_FILE}`;
+  if (!fs.exists(path)) return undefined;
+  const bytes = fs.readFile(path);
+  const newest = newestCopy(path, bytes);
+  if (newest instanceof CorruptionError) throw newest;
+  writeInPlace(fs, path, bytes.subarray(newest.at, newest.at + COPY_BYTES), [newest.at]);
   return newest.state;
 }
 
@@ -102,6 +114,24 @@ export function hasCorruptCopy(fs: FileSystem, folder: string): boolean {
   );
 }
 
+/**
+ * Records that the WAL in `folder` is about to lose its end. This must come first, because the WAL
+ * shows no sign of it afterwards. Returns false if there is no state file, as for a replica that has
+ * never had a peer.
+ */
+export function saveCutTail(fs: FileSystem, folder: string): boolean {
+  const state = loadState(fs, folder);
+  if (state === undefined) return false;
+  saveState(fs, folder, { ...state, hasCutTail: true });
+  return true;
+}
+
+/** Undoes `saveCutTail`, because the replicas that may have the lost entries will not return. */
+export function forgetCutTail(fs: FileSystem, folder: string): void {
+  const state = loadState(fs, folder);
+  if (state !== undefined) saveState(fs, folder, { ...state, hasCutTail: false });
+}
+
 /** Durably replaces the state in `folder`. */
 export function saveState(fs: FileSystem, folder: string, state: ReplicaState): void {
   const path = `${folder}/${STATE_FILE}`;
@@ -113,9 +143,19 @@ export function saveState(fs: FileSystem, folder: string, state: ReplicaState): 
   }
   const copy = encodeState(state, newest.sequence + 1);
   const other = newest.at === 0 ? COPY_BYTES : 0;
+  writeInPlace(fs, path, copy, [other, newest.at]);
+}
+
+/** Writes and syncs `copy` at each offset in turn. */
+function writeInPlace(
+  fs: FileSystem,
+  path: string,
+  copy: Uint8Array,
+  offsets: readonly number[],
+): void {
   const handle = fs.open(path, 'write');
   try {
-    for (const at of [other, newest.at]) {
+    for (const at of offsets) {
       handle.write(copy, at);
       handle.sync();
     }
@@ -171,6 +211,7 @@ function readCopy(path: string, bytes: Uint8Array, at: number): Copy | Corruptio
   const hardState = { term: reader.f64(), votedFor: reader.i32() };
   const snapshotMetas = Array.from({ length: reader.u8() }, () => readSnapshotMeta(reader));
   const snapshotTime = format === FORMAT_VERSION ? reader.f64() : 0;
+  const flags = format === FORMAT_VERSION ? reader.u8() : 0;
   if (reader.error !== undefined || snapshotMetas.length === 0)
     return new CorruptionError(path, at + reader.offset, reader.error ?? 'no snapshot metadata');
   const state = {
@@ -178,13 +219,14 @@ function readCopy(path: string, bytes: Uint8Array, at: number): Copy | Corruptio
     hardState,
     snapshotMetas,
     ...(snapshotTime === 0 ? {} : { snapshotTime }),
+    ...((flags & CUT_TAIL) === 0 ? {} : { hasCutTail: true }),
   };
   return { state, sequence, at };
 }
 
 /** Encodes one copy, padded with zeros. */
 export function encodeState(
-  { owner, hardState, snapshotMetas, snapshotTime = 0 }: ReplicaState,
+  { owner, hardState, snapshotMetas, snapshotTime = 0, hasCutTail = false }: ReplicaState,
   sequence: number,
 ): Uint8Array {
   const body = new ByteWriter(COPY_BYTES);
@@ -195,6 +237,7 @@ export function encodeState(
   body.u8(snapshotMetas.length);
   for (const snapshotMeta of snapshotMetas) writeSnapshotMeta(body, snapshotMeta);
   body.f64(snapshotTime);
+  body.u8(hasCutTail ? CUT_TAIL : 0);
   const copy = new Uint8Array(COPY_BYTES);
   copy.set(body.view(), CHECKED_OFFSET);
   const head = new ByteWriter(CHECKED_OFFSET);
