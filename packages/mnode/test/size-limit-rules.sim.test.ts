@@ -32,6 +32,9 @@ const PADS = {
   repetitiveFirst: (at, dice) => (at < 0.5 ? 'x'.repeat(2000) : noise(2000, dice)),
 };
 
+/** So that even a few seeds have each shape. */
+const inTurn = (items, turn) => items[turn % items.length];
+
 function draw(seed) {
   const dice = new Dice(seed);
   const options = [
@@ -41,11 +44,11 @@ function draw(seed) {
   return {
     seed,
     options,
-    gaps: dice.pick(Object.keys(GAPS)),
-    pads: dice.pick(Object.keys(PADS)),
+    gaps: inTurn(Object.keys(GAPS), seed + Math.floor(seed / 4)),
+    pads: inTurn(Object.keys(PADS), seed),
     tables: dice.pick([1, 4, 40]),
     share: dice.pick([1.25, 0.98, 0.9, 0.5]),
-    extra: dice.pick(['none', 'repeated', 'deleted', 'future']),
+    extra: inTurn(['none', 'repeated', 'deleted', 'future'], seed),
     isStanding: dice.oneIn(2),
   };
 }

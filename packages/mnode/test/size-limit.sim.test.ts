@@ -147,6 +147,51 @@ test('a limit below the size warns, and can be taken back for five minutes', asy
   expect((await site.expectCut()) / site.rows).toBeCloseTo(0.46, 1);
 });
 
+test('a database that is undropped after its grace period would have ended gets another', async () => {
+  const site = await open('');
+  const { cluster, run } = site;
+  await site.write(8);
+  await run('alter database d max_size 512KB');
+  await run('drop database d');
+  await cluster.advance(310_000);
+  await run('undrop database d');
+  await cluster.advance(30_000);
+  expect(await site.expectCut()).toBe(site.rows);
+});
+
+test("a limit that would only shorten a topic's changes warns too", async () => {
+  const site = await open('');
+  await site.run('create topic rows as select * from d.s');
+  await site.write(8);
+  const { warning } = await site.cluster.first.sql('alter database d max_size 5MB');
+  expect(warning).toContain('so it removes their oldest changes in 300 s');
+});
+
+test.each([1, 2])('a rollup gets all old rows that are loaded into %i vgroups', async (vgroups) => {
+  const site = await open(`max_size 1MB vgroups ${vgroups}`);
+  const { cluster, run } = site;
+  await run('create tsma hourly on d.s function(sum(v)) interval(1h)');
+  await site.write(16);
+  const [tables, rows, rowsPerRequest] = [6, 4 * ROWS_PER_HOUR, 8];
+  const pad = 'x'.repeat(PAD_BYTES);
+  // As an import does, it sends table after table, in requests that divide the windows.
+  for (let table = 0; table < tables; table++) {
+    for (let at = 0; at < rows; at += rowsPerRequest) {
+      const times = Array.from(
+        { length: rowsPerRequest },
+        (_, i) => site.start + (at + i) * ROW_MS,
+      );
+      const values = times.map((time) => `(${time}, 1, '${pad}')`).join('');
+      await run(`insert into d.old${table} using d.s tags (-1) values ${values}`);
+      await cluster.advance(1500);
+    }
+  }
+  await cluster.advanceUntil(5000, async () => {
+    expect((await run('select pad from d.s where g = -1')).length).toBeLessThan(2 * rows);
+    expect(await run('select sum(v) from d.s where g = -1')).toEqual([[tables * rows]]);
+  });
+});
+
 test('what is only kept for an undo or an undrop costs no rows', async () => {
   const site = await open('max_size 5MB');
   await site.write(32);
