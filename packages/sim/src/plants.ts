@@ -144,9 +144,9 @@ const PLANTED = {
     to: 'throw this.#syncs.fail(cause); }',
   },
   'a reopened WAL is synced without being written again': {
-    file: 'wal/src/rewrite-unsynced.ts',
-    from: 'rewriteRecords(fs, handle, segment, from);',
-    to: '',
+    file: 'wal/src/unsynced-segments.ts',
+    from: 'handle.write(bytes.subarray(at, at + WRITE_BYTES), at);',
+    to: '{}',
   },
   'a replica with a cut tail votes like any other': {
     file: 'sync/src/core/cut-tail.ts',

@@ -5,9 +5,10 @@ import {
   type FileSystem,
   type Logger,
 } from '@tdnode/common';
-import { SEGMENT_HEADER_BYTES, segmentVersion } from './format.ts';
+import { segmentVersion } from './format.ts';
 import { SegmentIndex } from './segment-index.ts';
 import { readSegment, scanSegment, type SegmentScan } from './segment-reader.ts';
+import { UnsyncedSegments } from './unsynced-segments.ts';
 
 /** A segment file that is part of the log. */
 export interface SegmentInfo {
@@ -33,7 +34,6 @@ export interface Recovered {
   readonly segments: IndexedSegment[];
   /** The last version in the log, or `flushedVersion` if there is no log. */
   readonly lastVersion: number;
-  readonly knownSynced: number;
   /** The latest write time in the log, or 0 if there is none. */
   readonly lastTime: number;
   /** The size of the last segment. */
@@ -60,8 +60,8 @@ export interface RecoveryOptions {
 }
 
 /**
- * Determines which part of a log is valid when it is opened. See "Recovery" in
- * docs/internals/formats/wal.md.
+ * Determines which part of a log is valid when it is opened, and makes that durable. See "Recovery"
+ * in docs/internals/formats/wal.md.
  *
  * Every record and segment header stores the highest version known to be synced when it was written
  * (`knownSynced`). If any intact one shows that a bad record's version was synced, that is
@@ -85,9 +85,17 @@ export function recoverLog(
   let lastTime = 0;
   let lastBytes = 0;
   const valid: IndexedSegment[] = [];
+  const unsynced = new UnsyncedSegments(fs, onRecords);
   for (let i = 0; i < segments.length; i++) {
-    const scan = scanOne(fs, segments[i]!, lastVersion, onRecords);
+    const { path } = segments[i]!;
+    const bytes = readSegment(fs, path);
+    const scan = scanAfter(bytes, segments[i]!, lastVersion);
     knownSynced = Math.max(knownSynced, scan.knownSynced);
+    if (scan.goodBytes > 0)
+      unsynced.add(
+        { path, index: scan.index, bytes: bytes.subarray(0, scan.goodBytes) },
+        knownSynced,
+      );
     lastVersion = scan.lastVersion;
     lastTime = Math.max(lastTime, scan.lastTime);
     lastBytes = scan.goodBytes;
@@ -98,13 +106,16 @@ export function recoverLog(
     const isSegmentKept = truncateTornTail(fs, folder, segments.slice(i), scan);
     logger.warn(
       'WAL',
-      `${segments[i]!.path}: ${scan.bad} at byte ${scan.goodBytes}, truncated after version ${lastVersion}`,
+      `${path}: ${scan.bad} at byte ${scan.goodBytes}, truncated after version ${lastVersion}`,
     );
     if (!isSegmentKept) valid.pop();
     if (!isSegmentKept && i > 0) lastBytes = fileBytes(fs, segments[i - 1]!.path);
     break;
   }
-  return { segments: valid, lastVersion, knownSynced, lastTime, lastBytes };
+  unsynced.rewrite(knownSynced);
+  // A killed process may have left the names unsynced too.
+  fs.syncFolder(folder);
+  return { segments: valid, lastVersion, lastTime, lastBytes };
 }
 
 /** The segment files of a folder, in order. */
@@ -126,20 +137,17 @@ function dropFlushed(fs: FileSystem, folder: string, flushedVersion: number): Se
   return segments;
 }
 
-/** Scans a segment that must start directly after `lastVersion`. */
-export function scanOne(
-  fs: FileSystem,
-  segment: SegmentInfo,
-  lastVersion: number,
-  onRecords?: RecoveryOptions['onRecords'],
-): SegmentScan {
+/** Reads and scans a segment that must start directly after `lastVersion`. */
+export function scanOne(fs: FileSystem, segment: SegmentInfo, lastVersion: number): SegmentScan {
   const bytes = readSegment(fs, segment.path);
+  const scan = scanAfter(bytes, segment, lastVersion);
+  freeBuffers([bytes]);
+  return scan;
+}
+
+function scanAfter(bytes: Uint8Array, segment: SegmentInfo, lastVersion: number): SegmentScan {
   const scan = scanSegment(bytes, segment.firstVersion);
-  const isNext = segment.firstVersion === lastVersion + 1;
-  if (isNext && onRecords !== undefined)
-    onRecords(bytes.subarray(SEGMENT_HEADER_BYTES, scan.goodBytes));
-  else freeBuffers([bytes]);
-  if (isNext) return scan;
+  if (segment.firstVersion === lastVersion + 1) return scan;
   const bad = `segment begins with version ${segment.firstVersion} where ${lastVersion + 1} was expected`;
   const index = new SegmentIndex(segment.firstVersion);
   return { ...scan, goodBytes: 0, lastVersion, bad, index };

@@ -35,7 +35,8 @@ test('a row that the majority loses in a power failure is never flushed, and the
   cluster.cut(first.id, other); // so that it never gets the request to sync
   await cluster.wait(first.client.flush(two));
   cluster.kill(first.id);
-  cluster.cutPower(other, { next: () => 0 });
+  // Its WAL falls back to the synced length. With a torn tail, it would wait for the old leader.
+  cluster.cutPower(other, { next: () => 0.5 });
   cluster.heal();
   await cluster.start(other);
   const second = await cluster.leader(two);
