@@ -58,7 +58,7 @@ export class StreamCheck {
   constructor(reference: Reference, meaning: StreamMeaning) {
     this.#reference = reference;
     this.#meaning = meaning;
-    reference.watchers.add(() => this.#select());
+    reference.watchers.add(() => this.#notePassingResults());
   }
 
   /** Each row has a partition, a window's start and a result. */
@@ -114,6 +114,12 @@ export class StreamCheck {
   get #isWhole(): boolean {
     const { marks, hasExpired } = this.#reference;
     return !hasExpired && [...marks].every(({ cause }) => cause === 'retag');
+  }
+
+  /** The query may have stored these results, and lost their rows, before the next comparison. */
+  #notePassingResults(): void {
+    this.#select();
+    for (const slot of this.#slots.values()) slot.whole.add(slot.selected);
   }
 
   #select(): void {
