@@ -1,5 +1,6 @@
 /** A result that was not stored must count as a failure, or its raw rows are released. */
 import { SqlType, f64Vector } from '@tdnode/common';
+import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { ResultTable } from './result-table.ts';
 
@@ -21,6 +22,7 @@ test.each([
 ])('the failures of a table if %s', async (_, refused, tables, reasons) => {
   const refusals = tables.map((table) => ({ table, reason: 'it is wrong' }));
   const writer = { writeRows: async () => ({ refused, refusals }) };
-  const table = await ResultTable.open(layout, { writer }, new AbortController().signal);
+  const host = { writer, environment: { clock: new ManualClock() } };
+  const table = await ResultTable.open(layout, host, new AbortController().signal);
   expect([...(await table.write(results, [])).values()]).toEqual(reasons);
 });

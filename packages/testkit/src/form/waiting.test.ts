@@ -28,15 +28,14 @@ const files = folders
 
 /**
  * Files that may call `pause`, because time itself is the input: the timing of a fault, the pace of
- * a load, or a recorded delay.
+ * a load, a recorded delay, or the time in which a size limit could remove rows that must stay.
  */
 const PAUSING = [
   'coordinator/test/corpus',
   'mnode/test/balance.test',
   'mnode/test/zones.test',
-  ...['events/faults', 'events/takeovers', 'load', 'play', 'world'].map(
-    (name) => `server/test/life/${name}`,
-  ),
+  ...['faults', 'sizes', 'takeovers', 'undos'].map((name) => `server/test/life/events/${name}`),
+  ...['load', 'play', 'world'].map((name) => `server/test/life/${name}`),
   'streams/test/windows',
   'websocket/test/steady-consumer',
   ...endToEnd('cluster/clocks.test', 'cluster/election-timeout.test', 'cluster/pauses.test'),
