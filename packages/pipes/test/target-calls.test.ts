@@ -3,7 +3,7 @@ import { ErrorCode, SqlType, TaosError } from '@tdnode/common';
 import { startDnode } from '@tdnode/testcluster';
 import { objectsOf, sql } from '@tdnode/testkit';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { FIRST_TABLE } from '../src/sender/progress.ts';
+import { FIRST_TABLE } from '../src/protocol/tables.ts';
 import { Copies } from '../src/target/copies.ts';
 import { A, B, FakePlant, M, TAGGED } from './fake-plant.ts';
 import { DAY, T } from './meters.ts';
@@ -107,34 +107,6 @@ describe('write', () => {
     expect(await column('v, w from a')).toEqual([3, 10, 3, null]);
   });
 
-  test('erases values in a column and a tag whose addition was interrupted before its record', async () => {
-    const { plant, there, column } = await begin();
-    const [ts, v, w] = M.columns;
-    const [site, line] = M.tags;
-    plant.layout = {
-      ...M,
-      columns: [ts, v, { ...w, name: 'x', colId: 4 }],
-      tags: [site, { ...line, name: 'hall', colId: 3 }],
-    };
-    const original = Copies.prototype.record;
-    const record = vi.spyOn(Copies.prototype, 'record');
-    onTestFinished(() => record.mockRestore());
-    record.mockImplementation(async function (this: Copies, ...words) {
-      const isAdded = (await there('describe m')).some(([name]) => name === 'x');
-      if (isAdded) throw new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL);
-      await original.apply(this, words);
-    });
-    await expect(plant.define([])).rejects.toThrow('Request refused');
-    record.mockRestore();
-
-    await plant.define([{ ...A, tags: [1, 5] }], { mode: 'overwrite' });
-    await plant.write(A, [[0, 2, 20]], 'replace');
-    expect(await column('x, hall from m')).toEqual([20, 5]);
-    await plant.define([{ ...A, tags: [1, null] }], { mode: 'overwrite' });
-    await plant.write(A, [[0, 3, null]], 'replace');
-    expect(await column('v, x, hall from m')).toEqual([3, null, null]);
-  });
-
   test('keeps the values of a column that a user has added after the pipe was refused it', async () => {
     const { plant, there, column } = await begin();
     const [ts, v, w] = M.columns;
@@ -145,6 +117,111 @@ describe('write', () => {
     expect(await plant.define([])).toEqual([]);
     await plant.write(A, [[0, 3, null]], 'replace');
     expect(await column('v, x from a')).toEqual([3, 10]);
+  });
+});
+
+describe('an addition of a column and a tag that is interrupted before its record', () => {
+  type Scene = Awaited<ReturnType<typeof begin>>;
+  const [ts, v, w] = M.columns;
+  const [site, line] = M.tags;
+  /** The gaps in its ids say that the source has dropped something, which may have had the new names. */
+  const GROWN = {
+    ...M,
+    columns: [ts, v, { ...w, name: 'x', colId: 4 }],
+    tags: [site, { ...line, name: 'hall', colId: 3 }],
+  };
+  const OPTIONS = { mode: 'overwrite', holders: [{ uid: M.uid, exists: false }] };
+  const C = { name: 'c', uid: 103 };
+  const OTHER = { id: 2, prefix: 's_', tag: { name: 'plant', value: 's' } };
+
+  /** Fails the first record after the target has got the column `x`. */
+  async function interrupt({ there }: Scene, plant: FakePlant) {
+    const original = Copies.prototype.record;
+    const record = vi.spyOn(Copies.prototype, 'record');
+    onTestFinished(() => record.mockRestore());
+    record.mockImplementation(async function (this: Copies, ...words) {
+      const isAdded = (await there(`describe ${plant.layout.name}`)).some(([name]) => name === 'x');
+      if (isAdded) throw new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL);
+      await original.apply(this, words);
+    });
+    await expect(plant.define([], OPTIONS)).rejects.toThrow('Request refused');
+    record.mockRestore();
+  }
+
+  async function expectNullsToErase({ column }: Scene, plant: FakePlant) {
+    const stored = () => column(`v, x, hall from ${plant.sender.prefix}c`);
+    expect(await plant.define([{ ...C, tags: [1, 5] }], OPTIONS)).toEqual([]);
+    await plant.write(C, [[0, 2, 20]], 'replace');
+    expect(await stored()).toEqual([2, 20, 5]);
+    await plant.define([{ ...C, tags: [1, null] }], OPTIONS);
+    await plant.write(C, [[0, 3, null]], 'replace');
+    expect(await stored()).toEqual([3, null, null]);
+  }
+
+  test.each([
+    ['a copy', {}, undefined],
+    ['the copy of an earlier table with its name', { uid: 200 }, undefined],
+    ["the copy of the plant's earlier server", {}, { ...TAGGED, id: 2 }],
+    ['a supertable that another plant has created', {}, OTHER],
+    ['a supertable that the call creates', { name: 'fresh', uid: 200 }, undefined],
+  ])('lets NULLs erase values in %s', async (_, layout, sender) => {
+    const scene = await begin(TAGGED);
+    const plant = sender === undefined ? scene.plant : await scene.connect(sender);
+    plant.layout = { ...GROWN, ...layout };
+    await interrupt(scene, plant);
+    await expectNullsToErase(scene, plant);
+  });
+
+  test.each([
+    ['the same table', M.uid],
+    ['an earlier table with its name', 200],
+  ])('outlasts older rows of %s', async (_, uid) => {
+    const scene = await begin();
+    const { plant } = scene;
+    plant.layout = { ...GROWN, uid };
+    await interrupt(scene, plant);
+    plant.layout = M;
+    expect(await plant.write(A, [[1, 1, 10]])).toMatchObject({ conflicts: [] });
+    plant.layout = { ...GROWN, uid };
+    await expectNullsToErase(scene, plant);
+  });
+
+  test('lets the NULLs of another plant erase values too', async () => {
+    const scene = await begin(TAGGED);
+    const other = await scene.connect(OTHER);
+    expect(await other.define([])).toEqual([]);
+    scene.plant.layout = GROWN;
+    other.layout = GROWN;
+    await interrupt(scene, scene.plant);
+    await expectNullsToErase(scene, other);
+  });
+
+  test.each([
+    ['copy', { uid: 200 }],
+    ['table of its own', { name: 'own', uid: 200 }],
+  ])("leaves the target's values in a %s that has the tag already", async (_, layout) => {
+    const scene = await begin();
+    const { plant, there, column } = scene;
+    plant.layout = { ...GROWN, ...layout };
+    const { name } = plant.layout;
+    await there(
+      'alter stable m add tag hall bigint',
+      'create stable own (ts timestamp, v double) tags (site bigint, hall bigint)',
+      `create table c using ${name} (site, hall) tags (1, 5)`,
+    );
+    await interrupt(scene, plant);
+    await plant.define([{ ...C, tags: [1, null] }], OPTIONS);
+    await plant.write(C, [[0, 2, 20]]);
+    expect(await column('hall from c')).toEqual([5]);
+  });
+
+  test('does not make a copy of a table that has refused it', async () => {
+    const { plant, there } = await begin();
+    await there('create stable own (ts timestamp, v double) tags (site bigint, x int)');
+    plant.layout = { ...GROWN, name: 'own', uid: 200 };
+    expect(await plant.define([])).toEqual(['stopped']);
+    const { schemas } = await plant.call('list', { after: FIRST_TABLE });
+    expect(schemas.map(({ name }) => name)).not.toContain('own');
   });
 });
 

@@ -5,8 +5,8 @@ import { Level, type RepairMode } from '@tdnode/contracts';
 import type { CheckPipe } from '@tdnode/sql';
 import { tabulate, type SqlResult, type TabulatedColumn } from '@tdnode/coordinator';
 import { pipeError } from '../protocol/pipe-error.ts';
+import { FIRST_TABLE } from '../protocol/tables.ts';
 import { Pipe, type PipeHost } from '../sender/pipe.ts';
-import { FIRST_TABLE } from '../sender/progress.ts';
 import { CatchUp, POLL_MS, STALLED_MS } from './catch-up.ts';
 import { Check, type Tally } from './check.ts';
 

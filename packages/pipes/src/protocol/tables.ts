@@ -1,6 +1,9 @@
 /** The forms in which calls name a table. Pure. */
-import type { SourceTable } from '@tdnode/contracts';
+import type { SourceTable, TableCursor } from '@tdnode/contracts';
 import type { Layout, Span } from './calls.ts';
+
+/** Precedes all tables. */
+export const FIRST_TABLE: TableCursor = { schemaUid: 0, uid: 0 };
 
 /** A table without its other members. */
 export function tableOf({

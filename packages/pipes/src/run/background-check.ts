@@ -2,8 +2,8 @@
 import { Account, errorMessageOf, newOwner } from '@tdnode/common';
 import { CatchUp } from '../check/catch-up.ts';
 import { Check } from '../check/check.ts';
+import { FIRST_TABLE } from '../protocol/tables.ts';
 import { Pipe, type PipeHost } from '../sender/pipe.ts';
-import { FIRST_TABLE } from '../sender/progress.ts';
 import type { RunState } from './run-state.ts';
 
 /** A slow check rests this many times as long as it works. */

@@ -7,16 +7,11 @@ import { Account, newOwner } from '@tdnode/common';
 import type { FeedLayout, FeedOffsets, PipeNotes } from '@tdnode/contracts';
 import type { TransferRun } from '@tdnode/streams';
 import { startOffsets, type DataService } from '@tdnode/coordinator';
+import { FIRST_TABLE } from '../protocol/tables.ts';
 import { NO_TIMES } from '../sender/backlog.ts';
 import { outlastedKeep } from '../sender/kept-rows.ts';
 import { Pipe } from '../sender/pipe.ts';
-import {
-  FIRST_TABLE,
-  decodeProgress,
-  isProgressOf,
-  newProgress,
-  type Progress,
-} from '../sender/progress.ts';
+import { decodeProgress, isProgressOf, newProgress, type Progress } from '../sender/progress.ts';
 import { listTables } from '../sender/source-tables.ts';
 import { listTarget } from '../sender/target-tables.ts';
 import { BackgroundCheck, type CheckHost } from './background-check.ts';

@@ -20,13 +20,10 @@ import {
   storedFeedOffsets,
   tableCursor,
   type FeedOffsets,
-  type TableCursor,
   type TransferDefinition,
 } from '@tdnode/contracts';
+import { FIRST_TABLE } from '../protocol/tables.ts';
 import { ALL_TIMES, SAVED_ENTRIES_MAX, backlogEntry } from './backlog.ts';
-
-/** Precedes all tables. */
-export const FIRST_TABLE: TableCursor = { schemaUid: 0, uid: 0 };
 
 const firstFields = {
   /** These two identify the pipe among those that have had its name. */

@@ -2,8 +2,8 @@
 import { type VgId } from '@tdnode/common';
 import type { SourceTable, TableCursor, TableFate } from '@tdnode/contracts';
 import { inGroups, type Group } from '@tdnode/coordinator';
+import { FIRST_TABLE } from '../protocol/tables.ts';
 import type { Pipe } from './pipe.ts';
-import { FIRST_TABLE } from './progress.ts';
 
 /** Some tables of one schema, in the order of `TableCursor`. */
 export interface ListedTables {

@@ -2,9 +2,8 @@
 import type { SourceTable, TableCursor } from '@tdnode/contracts';
 import { inGroups } from '@tdnode/coordinator';
 import type { Block, Layout, ListedTable, Span } from '../protocol/calls.ts';
-import { bareLayout } from '../protocol/tables.ts';
+import { FIRST_TABLE, bareLayout } from '../protocol/tables.ts';
 import type { Pipe } from './pipe.ts';
-import { FIRST_TABLE } from './progress.ts';
 import { fatesOf } from './source-tables.ts';
 
 /** Tables of one of the target's schemas. The layout has no columns. */

@@ -5,8 +5,9 @@
 import type { CopiedField, Copy, TableMeta } from '@tdnode/contracts';
 import { timesOf } from '../local/digest.ts';
 import type { Block } from '../protocol/calls.ts';
+import { FIRST_TABLE } from '../protocol/tables.ts';
 import type { Copies } from './copies.ts';
-import { UNMEASURED } from './fields.ts';
+import { UNMEASURED, isAnnounced } from './fields.ts';
 
 /** Finds out which history the fields have that `copy` reuses, and `old` did not. */
 export async function withMeasuredHistory(
@@ -15,6 +16,9 @@ export async function withMeasuredHistory(
   old: Copy | undefined,
   copy: Copy,
 ): Promise<Copy> {
+  const isAdopted = old === undefined && fieldsOf(copy).some(({ isReused }) => isReused);
+  // A table cannot be announced before it exists, so an interrupted call may have created it.
+  if (isAdopted && copies.hasOwners && (await isEmpty(copies, meta))) return withoutHistory(copy);
   if (fieldsOf(copy).every(({ historyEnd }) => historyEnd !== UNMEASURED)) return copy;
   const others = await copies.tables.copies.otherCopies({ ...copies.owned, uid: copy.uid });
   const historyEnd = await copies.database.newestTime(meta.name);
@@ -23,8 +27,20 @@ export async function withMeasuredHistory(
     const hasIt = (one: Copy | undefined): boolean =>
       fieldsOf(one).some(({ colId }) => colId === field.colId);
     // Another plant has added it first, and fills it only in its own tables.
-    return others.some(hasIt) && !hasIt(old) ? ordinary(field) : { ...field, historyEnd };
+    const isAnothers = others.some(
+      (other) => hasIt(other) || isAnnounced(fieldsOf(other), field.sourceName),
+    );
+    return isAnothers && !hasIt(old) ? ordinary(field) : { ...field, historyEnd };
   });
+}
+
+/** Whether it has no rows, and no child table with tags that the sender could overwrite. */
+async function isEmpty(copies: Copies, { kind, name }: TableMeta): Promise<boolean> {
+  if ((await copies.database.newestTime(name)) > -Infinity) return false;
+  if (kind === 'normal') return true;
+  const request = { ...copies.owned, schema: name, after: FIRST_TABLE };
+  const { schemas, remaining } = await copies.tables.copies.listCopies(request);
+  return remaining === 0 && schemas.every(({ tables }) => tables.length === 0);
 }
 
 /** Rows from before a column was dropped may arrive after it was added again, and belong to its history. */

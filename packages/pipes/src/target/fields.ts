@@ -95,22 +95,39 @@ export function planRenames(fields: Fields, others: readonly CopiedField[]): Ren
 
 /** The entries for the sent columns that the table lacks, and that are not announced yet. */
 export function announcements(fields: Fields): CopiedField[] {
-  const { sent, own } = fields;
+  const { sent, own, known } = fields;
   const isLacking = (column: PipeColumn): boolean =>
     copyOf(fields, column) === undefined && own.every(({ name }) => name !== column.name);
   return sent
-    .filter((column) => isLacking(column) && !isAnnounced(fields, column))
-    .map(({ colId = NO_SOURCE_ID, name }) => ({
+    .filter((column) => isLacking(column) && !isAnnounced(known, column.name))
+    .map(({ name }) => ({
       colId: ANNOUNCED_COL_ID,
-      sourceId: colId,
+      // The record may still be that of an earlier table, in which the id means another column.
+      sourceId: NO_SOURCE_ID,
       sourceName: name,
       isDropped: false,
       isReused: false,
     }));
 }
 
-function isAnnounced({ known }: Fields, { name }: PipeColumn): boolean {
-  return known.some(({ colId, sourceName }) => colId === ANNOUNCED_COL_ID && sourceName === name);
+/** Whether it stands for a column that the pipe was about to add, and has not recorded since. */
+export function isAnnouncement({ colId }: CopiedField): boolean {
+  return colId === ANNOUNCED_COL_ID;
+}
+
+/** Whether the pipe was about to add a column with this name. */
+export function isAnnounced(known: readonly CopiedField[], name: string): boolean {
+  return known.some((field) => isAnnouncement(field) && field.sourceName === name);
+}
+
+/** Leaves out the announcements of columns that the table has not got. */
+export function withoutRefused(
+  known: readonly CopiedField[],
+  grown: readonly Column[],
+): CopiedField[] {
+  return known.filter(
+    (field) => !isAnnouncement(field) || grown.some(({ name }) => name === field.sourceName),
+  );
 }
 
 /**
@@ -124,6 +141,7 @@ export function knownAfter(
   { isCurrent, isMirror }: { readonly isCurrent: boolean; readonly isMirror: boolean },
 ): CopiedField[] {
   const { sent, own, known } = fields;
+  const wasCopied = known.some((field) => !isAnnouncement(field));
   const after = new Map<CopiedField | PipeColumn, CopiedField>();
   for (const field of known) {
     if (isDisplaced(fields, field) || !grown.some(({ colId }) => colId === field.colId)) continue;
@@ -149,17 +167,22 @@ export function knownAfter(
     // Ids are consecutive unless a column was dropped, which may have had this name.
     const mayBeAddedAgain = !isMirror && sourceId > (sent[0]!.colId ?? 0) + position;
     // An announced column was added by an interrupted call, and so has no earlier values.
-    const existed = own.some(({ name }) => name === column.name) && !isAnnounced(fields, column);
+    const existed =
+      own.some(({ name }) => name === column.name) && !isAnnounced(known, column.name);
     after.set(column, {
       colId: grown.find(({ name }) => name === column.name)!.colId,
       sourceId,
       sourceName: column.name,
       isDropped: false,
       isReused: existed && mayBeAddedAgain,
-      ...(existed && known.length > 0 && REUSED),
+      ...(existed && wasCopied && REUSED),
     });
   }
-  return [...after.values()];
+  // Older rows may arrive before the interrupted call is repeated, and must not end its announcements.
+  const pending = withoutRefused(known, grown).filter(
+    (field) => isAnnouncement(field) && sent.every(({ name }) => name !== field.sourceName),
+  );
+  return [...after.values(), ...pending];
 }
 
 function copyOf(fields: Fields, sent: PipeColumn): Column | undefined {

@@ -1,6 +1,5 @@
 /** The copy of a supertable or normal table, and how its columns and tags follow the sender's. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Column } from '@tdnode/common';
 import {
   NO_SOURCE_ID,
   forgottenRenameText,
@@ -19,6 +18,7 @@ import {
   knownAfter,
   planRenames,
   withOwnNames,
+  withoutRefused,
   type Fields,
   type Rename,
 } from './fields.ts';
@@ -142,23 +142,48 @@ export class SchemaCopy {
    */
   async #ensureSchema(options: { readonly creates: boolean }): Promise<SchemaState> {
     const copies = this.#copies;
-    const { schema } = this.#matches;
+    const announced = await this.#announce();
+    const state = await copies.tables.ensureSchema(this.#wanted(), options);
+    if (state.kind !== 'fits' && announced !== undefined)
+      await this.#withdraw(announced, state.meta);
+    return state;
+  }
+
+  /** Returns the new record, if an existing table lacks something that is not announced yet. */
+  async #announce(): Promise<Copy | undefined> {
+    const { meta } = this.#matches;
+    if (meta === undefined) return undefined;
     const columns = announcements(this.fields('column'));
     const tags = announcements(this.fields('tag'));
-    if (schema.kind !== 'copy' || columns.length + tags.length === 0)
-      return copies.tables.ensureSchema(this.#wanted(), options);
+    if (columns.length + tags.length === 0) return undefined;
+    const copy = this.#recordBeforeGrowth(meta);
+    const announced = {
+      ...copy,
+      columns: [...(copy.columns ?? []), ...columns],
+      tags: [...(copy.tags ?? []), ...tags],
+    };
+    await this.#copies.record([announced]);
+    return announced;
+  }
 
-    await copies.record([withMoreFields(schema.copy, columns, tags)]);
-    const state = await copies.tables.ensureSchema(this.#wanted(), options);
-    if (state.kind === 'fits') return state;
+  /** A table becomes the copy of the sender's only once it fits, so this record binds nothing new. */
+  #recordBeforeGrowth(meta: TableMeta): Copy {
+    const { schema } = this.#matches;
+    if (schema.kind === 'copy') return schema.copy;
+    // It stays the copy of the earlier table, whose last rows may yet arrive.
+    if (schema.kind === 'unbound' && schema.holder !== undefined) return schema.holder;
+    // The record may be an earlier server's, whose id means another table at this source.
+    return { ...this.#known, ...copyOf(meta, { name: this.#layout.name }, undefined) };
+  }
 
-    // Withdraw what was refused, because a user may now give its name to a column with values.
-    const grown = state.meta?.schema;
-    const addedColumns = columns.filter(isAmong(grown?.columns));
-    await copies.record([
-      withMoreFields(schema.copy, addedColumns, tags.filter(isAmong(grown?.tags))),
-    ]);
-    return state;
+  /** Withdraws what was refused, because a user may now give its name to a column with values. */
+  async #withdraw(announced: Copy, meta: TableMeta | undefined): Promise<void> {
+    const columns = withoutRefused(announced.columns!, meta?.schema.columns ?? []);
+    const tags = withoutRefused(announced.tags!, meta?.schema.tags ?? []);
+    // It was the target's own table, and the pipe has left no trace in it.
+    const isUntouched = this.#known === undefined && columns.length + tags.length === 0;
+    if (isUntouched) await this.#copies.record([], [announced.uid]);
+    else await this.#copies.record([{ ...announced, columns, tags }]);
   }
 
   /** The pipe's tag is what tells the plants apart, so no sender renames it. */
@@ -204,20 +229,4 @@ export class SchemaCopy {
     const { own } = this;
     return { ...own, shape: (existing) => withPipeTag(own, this.#copies.sender.tag, existing) };
   }
-}
-
-function withMoreFields(
-  copy: Copy,
-  columns: readonly CopiedField[],
-  tags: readonly CopiedField[],
-): Copy {
-  return {
-    ...copy,
-    columns: [...(copy.columns ?? []), ...columns],
-    tags: [...(copy.tags ?? []), ...tags],
-  };
-}
-
-function isAmong(own: readonly Column[] = []): (field: CopiedField) => boolean {
-  return ({ sourceName }) => own.some(({ name }) => name === sourceName);
 }
