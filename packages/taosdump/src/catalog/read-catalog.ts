@@ -167,7 +167,10 @@ export async function keepOf(
 }
 
 /** The options that only `show create database` reports, such as `future`. They follow `blocks`. */
-async function furtherOptions(catalog: CatalogReader, db: string): Promise<DatabaseDef['options']> {
+export async function furtherOptions(
+  catalog: CatalogReader,
+  db: string,
+): Promise<DatabaseDef['options']> {
   const words = (await definitionOf(catalog, `database ${printName(db)}`)).toLowerCase().split(' ');
   const further = words.slice(words.lastIndexOf('blocks'));
   return DB_OPTIONS.filter(

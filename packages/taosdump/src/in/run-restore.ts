@@ -1,5 +1,6 @@
 /**
- * A restore: schemas, child tables, rows, table options, users and stored statements. Every step is idempotent.
+ * A restore: schemas, child tables, rows, table options, users, stored statements and size limits.
+ * Every step is idempotent.
  */
 import type { SqlClient } from '@tdnode/client';
 import type { RestoreCommand } from '../arguments.ts';
@@ -17,6 +18,7 @@ import { restoreSchema } from './restore-schema.ts';
 import { restoreStatements } from './restore-statements.ts';
 import { restoreTags } from './restore-tags.ts';
 import { RowTally } from './row-sender.ts';
+import { restoreLimits, warnOfStandingLimits } from './size-limits.ts';
 
 /** Restores the selection, resuming an interrupted restore if there is one. */
 export async function runRestore(
@@ -33,8 +35,9 @@ export async function runRestore(
   const selection = select(dump, command);
   if (!schemaOnly) requireFiles(selection);
   const script = new SchemaScript(selection);
-  const restore = { client, command, selection, output };
+  const restore = { client, command, selection, script, output };
   const plans = await restoreSchema({ client, selection, script, schemaOnly }, output.print);
+  if (!schemaOnly) await warnOfStandingLimits(restore);
   await restoreChildren(plans, restore);
   const {
     rows,
@@ -64,6 +67,7 @@ export async function runRestore(
   const users = isWhole ? await restoreUsers(client, dump.folder) : undefined;
   problems.push(...(users?.warnings ?? []), ...(await restoreStatements(restore)));
   problems.push(...((await users?.grantTables()) ?? []));
+  await restoreLimits(restore);
   return { totals: { ...selectedTotals(selection), rows, expired, refused }, problems };
 }
 

@@ -4,6 +4,7 @@ import { TaosError, tableKey, type Precision } from '@tdnode/common';
 import type { ColumnDef } from '@tdnode/parquet';
 import {
   parseStatement,
+  printLiteral,
   printName,
   printStatement,
   printTableName,
@@ -11,6 +12,7 @@ import {
   type CreateDatabase,
   type CreateSupertable,
   type CreateTable,
+  type Option,
   type Statement,
 } from '@tdnode/sql';
 import { createTable } from '../catalog/schema-sql.ts';
@@ -22,6 +24,12 @@ import {
   type SelectedSchema,
   type Selection,
 } from '../selection.ts';
+
+/**
+ * The `max_size` with which a database is created in place of its own. No rows reach it, and it tells
+ * a resumed restore that the limit is still to be set.
+ */
+export const PENDING_LIMIT = '900000GB';
 
 /** A statement to run, with the names that the restore uses. */
 export interface ScriptStatement {
@@ -35,6 +43,8 @@ export interface ScriptStatement {
 /** The statements of `dbs.sql` that concern a selection. Throws DumpError for an edit that cannot be carried out. */
 export class SchemaScript {
   readonly statements: ScriptStatement[] = [];
+  /** The `max_size` that it gives to databases, in SQL, by the names that the restore uses. */
+  readonly sizeLimits = new Map<string, string>();
   /** Whether a table's definition differs from the manifest's. */
   hasEditedTables = false;
   /** Whether it has statements that do not just create something. */
@@ -108,13 +118,25 @@ export class SchemaScript {
     const given = statement.options.findLast(({ name }) => name === 'precision')?.values[0]?.text;
     const known = (['ms', 'us', 'ns'] as const).find((one) => one === given?.toLowerCase());
     const precision = known ?? database.def.precision;
-    const sql = printStatement({ ...statement, name: database.db, quoted: true });
+    const options = this.#withPendingLimit(database, statement.options);
+    const sql = printStatement({ ...statement, options, name: database.db, quoted: true });
     this.#precisions.set(database, precision);
     this.statements.push({
       place,
       sql: given === undefined ? `${sql} precision '${precision}'` : sql,
       creates: database,
     });
+  }
+
+  /** Moves the `max_size` from the options to `sizeLimits`. */
+  #withPendingLimit({ db }: SelectedDatabase, options: readonly Option[]): readonly Option[] {
+    const limit = options.findLast(({ name }) => name === 'max_size');
+    const size = limit?.values[0];
+    if (limit === undefined || size === undefined || Number.parseFloat(size.text) === 0)
+      return options;
+    this.sizeLimits.set(db, printLiteral(size));
+    const pending = { ...limit, values: [{ ...size, text: PENDING_LIMIT }] };
+    return options.map((option) => (option === limit ? pending : option));
   }
 
   #addTable(place: string, text: string, statement: CreateTable | CreateSupertable): void {
