@@ -1,7 +1,8 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { BaseSequencer, type TestSpecification, type VitestPluginContext } from 'vitest/node';
+import { FailureLog } from './packages/testkit/src/failure-log.ts';
 // oxlint-disable-next-line import/no-unassigned-import -- `globalSetup` runs in this process, and needs the hooks
 import './scripts/typescript/register.mjs';
 
@@ -22,6 +23,16 @@ const consoleModules = {
          export const keywords = Object.keys(Keyword);
          export const functions = [];`
       : undefined,
+};
+
+/** A plugin adds the reporter, because `--reporter` replaces those of the configuration. */
+const keepFailures = {
+  name: 'keep failures',
+  configureVitest({ vitest: { config } }: VitestPluginContext): void {
+    // Each project calls this, and may have loaded its own copy of the class.
+    const isAdded = config.reporters.some((one) => one.constructor.name === FailureLog.name);
+    if (!isAdded) config.reporters.push(new FailureLog());
+  },
 };
 
 const UNIT = 'packages/*/src/**/*.test.ts';
@@ -64,6 +75,7 @@ const LONG = [
   'sql/src/parse-cache/parse-cache',
   'sync/src/core/simulation',
   'coordinator/src/merge/run-merge',
+  'testkit/src/failure-log',
   'tsdb/src/store/store.crash',
   'tsdb/src/store/store.property',
   'vnode/src/integrity/damage',
@@ -131,19 +143,20 @@ class SlowFirst extends BaseSequencer {
 
 /** The first setup file, so that it measures the hooks of the others too. */
 const NOTE_COST = 'packages/testkit/src/note-cost.ts';
+const COMMON_SETUP = [NOTE_COST, 'packages/testkit/src/property-seed.ts'];
 
 // The limits end what hangs; a busy machine may take minutes for half a minute's work.
 const inProcess = {
   ...NATIVE,
   testTimeout: 300_000,
   hookTimeout: 300_000,
-  setupFiles: [NOTE_COST, 'packages/testkit/src/setup.ts'],
+  setupFiles: [...COMMON_SETUP, 'packages/testkit/src/setup.ts'],
 };
 const endToEnd = {
   ...NATIVE,
   testTimeout: 600_000,
   hookTimeout: 900_000,
-  setupFiles: [NOTE_COST, 'packages/taosd/test/keep-failed-logs.ts'],
+  setupFiles: [...COMMON_SETUP, 'packages/taosd/test/keep-failed-logs.ts'],
   globalSetup: ['packages/taosd/test/start-shared-server.ts'],
 };
 
@@ -151,7 +164,7 @@ const consoleProject = {
   plugins: [consoleModules],
   resolve,
   ssr: { resolve },
-  test: { name: 'console', include: [CONSOLE], setupFiles: [NOTE_COST], isolate: false },
+  test: { name: 'console', include: [CONSOLE], setupFiles: COMMON_SETUP, isolate: false },
 };
 
 const nodeProjects = [
@@ -198,6 +211,7 @@ const nodeProjects = [
 ];
 
 export default defineConfig({
+  plugins: [keepFailures],
   test: {
     // One more than there are cores, because many tests spend much of their time waiting.
     maxWorkers: availableParallelism() + 1,

@@ -12,9 +12,11 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
+import { describeFailureFile, newFailureFile } from '../packages/testkit/src/failure-log.ts';
 import { PARTS, TIERS, checkNames } from './tiers.mjs';
 
 const REPORT = '.test-report.json';
+const FAILURES = newFailureFile();
 
 const npmStep = (name, script) => ({ name, command: 'npm', args: ['run', '--silent', script] });
 
@@ -32,7 +34,7 @@ function* stepsOf(name, { projects, files = [], env = {}, script }, { isFull }) 
       '--reporter=json',
       `--outputFile.json=${REPORT}`,
     ],
-    env: { TDNODE_FULL: isFull ? '1' : '', ...env },
+    env: { TDNODE_FULL: isFull ? '1' : '', TDNODE_FAILURES: FAILURES, ...env },
     hasReport: true,
   };
   if (script !== undefined) yield npmStep(script, script);
@@ -95,5 +97,6 @@ for (const { fullName, meta } of skippedTests)
 const skipped = skippedTests.length;
 if (skipped > 0 && process.env.TDNODE_SKIP_NOTHING === '1') failures.push('tests were skipped');
 if (failures.length > 0) console.log(`\nfailed: ${failures.join(', ')}`);
+if (existsSync(FAILURES)) console.log(describeFailureFile(FAILURES));
 console.log(`\n${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`);
 process.exit(failures.length === 0 && failed === 0 && passed > 0 ? 0 : 1);

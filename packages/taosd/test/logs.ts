@@ -1,18 +1,16 @@
 /** The logs of servers under test. They are written below `var/test-logs`, where `keep-failed-logs.ts` leaves those of a failure. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync } from 'node:fs';
-import { until } from '@tdnode/testkit';
+import { TEST_LOGS, until } from '@tdnode/testkit';
 import path from 'node:path';
 
-const ROOT = path.resolve(import.meta.dirname, '../../../var/test-logs');
-
-let folder = ROOT;
+let folder = TEST_LOGS;
 let count = 0;
 
 /** Creates the folder for the logs of one test file, and returns it. */
 export function openLogFolder(name: string): string {
-  mkdirSync(ROOT, { recursive: true });
-  folder = mkdtempSync(path.join(ROOT, `${name}-`));
+  mkdirSync(TEST_LOGS, { recursive: true });
+  folder = mkdtempSync(path.join(TEST_LOGS, `${name}-`));
   return folder;
 }
 
