@@ -159,3 +159,18 @@ test.each([1, 2, 3, 4])('seed %i', async (seed) => {
     expect(await run(`select * from ${name}`), name).toEqual(expected);
   }
 });
+
+test.each(Object.entries(WRITERS))(
+  'in %s, a column that the table lacks does not take the place of another',
+  async (format, write) => {
+    const name = `weather_${format}`;
+    await run(`create table ${name} (time timestamp, temp double, humidity double)`);
+    const values = ['temp', 'pressure'].map((heading) => ({
+      heading,
+      duckType: 'double',
+      cells: TIME.cells.map(() => 20.5),
+    }));
+    await expect(load(name, await write([TIME, ...values]))).rejects.toThrow("ignore='pressure'");
+    expect(await run(`select * from ${name}`)).toEqual([]);
+  },
+);

@@ -131,7 +131,7 @@ test.each<[string | Uint8Array, RegExp, Setup?]>([
 );
 
 test('a header in another encoding does no harm to ASCII rows', async () => {
-  expect((await load(Buffer.from(`ts,°C,s\n${T},1,a`, 'latin1'))).rows).toBe(`(${MS},1,'a')`);
+  expect((await load(Buffer.from(`ts,v (°C),s\n${T},1,a`, 'latin1'))).rows).toBe(`(${MS},1,'a')`);
 });
 
 test('a column list goes by position, and a first row that begins with text stays', async () => {

@@ -7,7 +7,7 @@ import {
 } from '@tdnode/common';
 import { binaryFormatOf } from '../bytes/signatures.ts';
 import { encodingError } from '../bytes/text-input.ts';
-import { ImportError } from '../import-error.ts';
+import { ImportError, shownList } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import { hasWidth } from '../plan/file-columns.ts';
 import type { TableColumn } from '../plan/table-schema.ts';
@@ -28,7 +28,7 @@ export interface ValueRowsContext {
   readonly zone?: TimeZone;
 }
 
-/** Fields match `columns` by position, or by name if the header names them all. Throws ImportError at the first bad row. */
+/** Fields match `columns` by position, or by name if the header names any. Throws ImportError if it names only some, and at the first bad row. */
 export function readValueRows(
   bytes: Uint8Array,
   columns: readonly TableColumn[],
@@ -49,11 +49,7 @@ export function readValueRows(
   const records = all.slice(start);
   const empty = records.find(({ fields }) => fields.every((field) => field === null));
   if (empty !== undefined) notes.push(`line ${empty.line} has no values and is a row of NULLs`);
-  const sources =
-    all
-      .slice(0, start)
-      .map((record) => indexesByName(record, columns))
-      .find((found) => found !== undefined) ?? columns.map((_, i) => i);
+  const sources = sourcesOf(columns, all.slice(0, start));
   for (const record of records) {
     if (hasWidth(record, columns.length)) continue;
     const reason = record.isBroken
@@ -128,6 +124,25 @@ function firstRow(
   const isBlank = ({ fields }: CsvRecord): boolean => fields.every((field) => field === null);
   const end = records.findIndex((record) => !isText(record) && !isBlank(record));
   return end > 0 && records.slice(0, end).some((record) => !isBlank(record)) ? end : 0;
+}
+
+/** The field of each column, given the lines above the rows. Throws ImportError. */
+function sourcesOf(columns: readonly TableColumn[], titles: readonly CsvRecord[]): number[] {
+  const byName = titles
+    .map((record) => indexesByName(record, columns))
+    .find((found) => found !== undefined);
+  if (byName !== undefined) return byName;
+  const names = new Set(columns.map(({ name }) => looseName(name)));
+  const isKnown = (field: string | null): boolean => names.has(looseName(field ?? ''));
+  const header = titles.find(
+    (record) => hasWidth(record, columns.length) && record.fields.some(isKnown),
+  );
+  if (header === undefined) return columns.map((_, i) => i);
+  // By position, a field would be stored under another name than its own.
+  throw new ImportError(
+    `line ${header.line}: the header names ${shownList(header.fields.map((field) => field ?? ''))}, but the columns are (${columns.map(({ name }) => name).join(', ')}); ` +
+      `use their names, or set skip='${header.line}' to match them by position`,
+  );
 }
 
 function indexesByName(

@@ -1,4 +1,5 @@
-/** Matches the columns of a file to those of an existing table: by name where the header allows it, else by position. */
+/** Matches the columns of a file to those of an existing table: by name if the header has any of its names, else by position. */
+import { hasInvalidBytes } from '@tdnode/common';
 import { ImportError, shown, shownList } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import type { TableFile } from '../read/table-file.ts';
@@ -123,9 +124,11 @@ function match(used: readonly FileColumn[], slots: readonly Slot[], context: Mat
   const named = matchNames(used, slots);
   notes.push(...lostHeadingNotes(named));
   const columns = withoutSurplus(used, slots, named, notes);
+  const hasOrder = mayGoByPosition(named, context);
+  if (named.size > 0 && listed === undefined) matchUnheaded(columns, slots, named);
   const timeSlot = slots.find(({ role }) => role === 'time');
   const namedTime = [...named].find(([, slot]) => slot === timeSlot)?.[0];
-  const time = timeAmong(columns, slots, named, namedTime, context);
+  const time = timeAmong(columns, slots, named, namedTime, hasOrder, context);
   if (namedTime === undefined) notes.push(...(time?.notes ?? []));
   const lesserParts = [time?.suffix, time?.milliseconds, ...(time?.others ?? [])];
   const rest = columns.filter(
@@ -156,7 +159,7 @@ function match(used: readonly FileColumn[], slots: readonly Slot[], context: Mat
     named.has(column) ? named.get(column) !== slots[i] : isOtherHeading(column, slots[i]),
   );
   if (
-    hasOrder(context) &&
+    hasOrder &&
     rest.length === slots.length &&
     (misplaced === undefined || (listed !== undefined && options.time === undefined))
   ) {
@@ -239,9 +242,28 @@ function isVacant({ index, heading, profile }: FileColumn, { layout }: TableFile
   return heading !== '' && index >= layout.filled && profile.values + profile.missing === 0;
 }
 
-/** Whether columns may go by position. The order of JSON's keys means nothing. */
-function hasOrder({ file }: MatchContext): boolean {
-  return file.format !== 'JSON';
+/** Whether the order of the file's columns may decide where they go. */
+function mayGoByPosition(
+  named: ReadonlyMap<FileColumn, Slot>,
+  { file, listed }: MatchContext,
+): boolean {
+  // The order of JSON's keys means nothing.
+  if (file.format === 'JSON') return false;
+  // A header with one of the table's names uses its vocabulary, so another name is another quantity.
+  return listed !== undefined || named.size === 0;
+}
+
+/** Matches each column without a heading to the one that a new table would have for it, such as `c2`. */
+function matchUnheaded(
+  columns: readonly FileColumn[],
+  slots: readonly Slot[],
+  named: Map<FileColumn, Slot>,
+): void {
+  const taken = new Set(named.values());
+  for (const column of columns.filter(({ heading }) => heading === '')) {
+    const slot = slots.find(({ name }) => name === column.name);
+    if (slot !== undefined && !taken.has(slot)) named.set(column, slot);
+  }
 }
 
 /** The columns of the timestamp; undefined if the name or the position of a single one decides. */
@@ -250,13 +272,13 @@ function timeAmong(
   slots: readonly Slot[],
   named: ReadonlyMap<FileColumn, Slot>,
   namedTime: FileColumn | undefined,
-  context: Matching,
+  hasOrder: boolean,
+  { options, timeClues }: Matching,
 ): TimeChoice | undefined {
-  const { options, timeClues } = context;
   if (options.time !== undefined) return findTime(columns, timeClues);
   // If each column of the file fits a column of the table, none are joined to form the time.
   const hasPlaceForAll =
-    hasOrder(context) &&
+    hasOrder &&
     columns.length === slots.length &&
     !columns.some((column, i) => named.has(column) && named.get(column) !== slots[i]);
   if (hasPlaceForAll) return undefined;
@@ -340,8 +362,16 @@ function mismatch(
         "list the file's columns, as in insert into t (ts, a) file …, or skip some, as in ignore='c2'",
     );
   }
+  const remedies = `skip them with ignore='${names}', or list the table's columns in the file's order, as in insert into t (ts, a) file …`;
+  if (unknown.some(({ heading }) => hasInvalidBytes(heading)))
+    return new ImportError(
+      `the header is not valid UTF-8, so ${names} cannot be found among the table's columns ${expected}; set encoding, such as encoding='windows-1252' or 'gbk', or ${remedies}`,
+    );
+  if (unknown.every(({ heading }) => heading === ''))
+    return new ImportError(
+      `the header has no names for ${names}, so they fit none of the table's columns ${expected}; ${remedies}`,
+    );
   return new ImportError(
-    `the header names ${names}, which the table's columns ${expected} do not include; ` +
-      `skip them with ignore='${names}', or list the table's columns in the file's order, as in insert into t (ts, a) file …`,
+    `the header names ${names}, which the table's columns ${expected} do not include; ${remedies}`,
   );
 }

@@ -1,6 +1,7 @@
 /**
  * Guards the matching of columns by position. If a line that was not taken as the header has the
- * table's names in another order, values would go into the wrong columns, so the import stops.
+ * table's names in another order, or beside other names, values would go into the wrong columns, so
+ * the import stops.
  */
 import { ImportError, shown } from '../import-error.ts';
 import { filledWidth } from '../read/lines.ts';
@@ -19,7 +20,7 @@ const WORD = /^[\p{L}#_]/u;
 
 /**
  * Throws ImportError if a line of the sample that is no row has the table's names in other places
- * than these bindings, which go by position. That line may be the real header.
+ * than these bindings, which go by position, or has only some of them. That line may be the real header.
  */
 export function checkSkippedNames(
   bindings: readonly Binding[],
@@ -62,14 +63,42 @@ function checkLine(
   const hasTime = headings.some((heading) => bindingOf(heading) === 0 || isTimeName(heading ?? ''));
   if (named.length + Number(hasTime) < 2) return;
   const misplaced = named.find(({ at, binding }) => at !== binding.source.index);
-  if (misplaced === undefined) return;
+  if (misplaced === undefined) {
+    // With another number of fields, the line does not describe the rows.
+    if (headings.length === width) checkOtherNames(record, headings, bindings, bindingOf);
+    return;
+  }
   const { at, binding } = misplaced;
   // A line that has all the names in order may lack the first heading, of times or row numbers.
   const isShifted = named.every((one) => one.at + 1 === one.binding.source.index);
   if (isShifted && named.length === bindings.length - 1) return;
-  throw new ImportError(
-    `line ${record.line} is not taken as the header, but has ${shown(binding.name)} in field ${at + 1}, whereas by position that column gets field ${binding.source.index + 1}; ` +
-      `if it is the header, set skip=${record.line - 1} and header='yes', or else list the table's columns in the file's order, as in insert into t (ts, a) file …`,
+  throw possibleHeader(
+    record,
+    `${shown(binding.name)} in field ${at + 1}, whereas by position that column gets field ${binding.source.index + 1}`,
+  );
+}
+
+/** Throws ImportError if a line has a name that the table lacks in a field that would be stored. */
+function checkOtherNames(
+  record: CsvRecord,
+  headings: readonly (string | null)[],
+  bindings: readonly Binding[],
+  bindingOf: BindingOf,
+): void {
+  for (const { name, role, source } of bindings) {
+    const heading = headings[source.index] ?? '';
+    if (role === 'time' || !isWord(heading) || bindingOf(heading) !== undefined) continue;
+    throw possibleHeader(
+      record,
+      `${shown(heading)} in field ${source.index + 1}, which by position goes to column ${name}`,
+    );
+  }
+}
+
+function possibleHeader({ line }: CsvRecord, finding: string): ImportError {
+  return new ImportError(
+    `line ${line} is not taken as the header, but has ${finding}; ` +
+      `if it is the header, set skip=${line - 1} and header='yes', or else list the table's columns in the file's order, as in insert into t (ts, a) file …`,
   );
 }
 
