@@ -89,7 +89,7 @@ export {
 } from './block/submit.ts';
 export type { PayloadGroup, SubmitColumn, SubmitGroup, SubmitSummary } from './block/submit.ts';
 export { SUBMIT_MARK_BYTES, isMarkAt, markSubmit, readMark } from './block/submit-mark.ts';
-export type { SubmitMark, SubmitMode } from './block/submit-mark.ts';
+export type { MergeTarget, SubmitMark, SubmitMode } from './block/submit-mark.ts';
 export { trailerOf, withTagHashes } from './block/submit-trailer.ts';
 export { SubmitWriter, encodeSubmit } from './block/submit-writer.ts';
 export type { SubmitColumnSource } from './block/submit-writer.ts';

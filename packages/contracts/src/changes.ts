@@ -89,6 +89,8 @@ export const change = withOwnLevel(
       isDropped: since(Level.droppedDeletes, bool),
       /** Only in retention records: the child tables that it leaves out. */
       exceptUids: since(Level.measuredCuts, uids),
+      /** The rows are copies that a merge has made and no client has seen, so no feed reports it. */
+      isOfCopies: since(Level.exactMerges, bool),
     }),
     /**
      * First in a payload of the mnode's change stream. The vnode accepts the payload only if
@@ -155,6 +157,8 @@ export const change = withOwnLevel(
     guardTags: variant(29, { number: f64 }, { since: Level.tagHistories }),
     /** The mnode knows the values that this payload's `setTag` changes assign. */
     announced: variant(30, {}, { since: Level.tagHistories }),
+    /** Raises a schema's `removedBefore`, because it gets a table that has lost rows elsewhere. */
+    inheritRemoval: variant(31, { uid: f64, removedBefore: f64 }, { since: Level.exactMerges }),
   }),
 );
 export type Change = TypeOf<typeof change>;

@@ -25,6 +25,7 @@ export { MAX_VIEWS, type ViewDefinition } from './records/views.ts';
 export type {
   RetaggedTable,
   UndoEffect,
+  CopyRange,
   UndoRemainder,
   Undoable,
   Unlisted,

@@ -307,6 +307,8 @@ export const Level = {
   measuredCuts: 41,
   /** A backup has a `serial`, so its order does not depend on clocks. */
   backupSerials: 41,
+  /** The merge of a successor can take its copies back, and moves the states of rollups too. */
+  exactMerges: 41,
 } as const;
 
 /** The highest level that this build supports. */

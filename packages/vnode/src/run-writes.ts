@@ -140,7 +140,7 @@ function applySubmits(vnode: Vnode, checked: readonly CheckedSubmit[]): void {
   for (const { write, groups, tids, mark } of checked) {
     for (let i = 0; i < groups.length; i++) vnode.append(write.version, groups[i]!, tids[i]!);
     vnode.appliedVersion = write.version;
-    if (mark.copiedFrom !== 0 || mark.isToDropped) awaitFinal(vnode, write);
+    if (mark.copiedFrom !== 0 || mark.mergeTarget !== undefined) awaitFinal(vnode, write);
   }
 }
 
@@ -250,8 +250,8 @@ function checkSubmit(meta: Meta, write: VnodeWrite, bounds: TimeBounds): Checked
     const mark = readMark(payload);
     const tids: Uint32Array[] = [];
     for (const group of groups) {
-      tids.push(checkGroup(meta, group, mark.isToDropped));
-      if (!mark.isToDropped) checkTimes(meta, group, bounds);
+      tids.push(checkGroup(meta, group, mark.mergeTarget));
+      if (mark.mergeTarget === undefined) checkTimes(meta, group, bounds);
     }
     if (trailer !== undefined) checkTags(meta, tids, trailer.tagHashes);
     return { write, groups, tids, mark };

@@ -18,6 +18,7 @@ import {
   isStateTableName,
   mayWiden,
   type DbOptions,
+  type MergeTarget,
   type Precision,
   type PayloadGroup,
 } from '@tdnode/common';
@@ -29,7 +30,11 @@ import { unknownTable, type Meta, type MetaSchema } from './meta/meta.ts';
  * Returns the tids of a group's tables. Throws if one is unknown or not writable, or the rows do
  * not fit the schema.
  */
-export function checkGroup(meta: Meta, group: PayloadGroup, isToDropped = false): Uint32Array {
+export function checkGroup(
+  meta: Meta,
+  group: PayloadGroup,
+  mergeTarget?: MergeTarget,
+): Uint32Array {
   const schemas = schemasOf(meta, group);
   const unknown = schemas.indexOf(undefined);
   if (unknown >= 0) throw unknownTable(group.shared?.uids[unknown] ?? group.schemaUid);
@@ -37,18 +42,26 @@ export function checkGroup(meta: Meta, group: PayloadGroup, isToDropped = false)
   for (let i = 0; i < tids.length; i++) {
     if (tids[i] === 0) throw unknownTable(group.uids[i]!);
   }
-  if (!meta.marks.isEmpty || isToDropped) {
+  if (!meta.marks.isEmpty || mergeTarget !== undefined) {
     for (const schema of schemas) meta.checkWritable(schema!.uid);
-    for (const uid of group.uids) {
-      if (!isToDropped) meta.checkWritable(uid);
-      // These rows are meant for a dropped table, but another undo has brought the table back. They
-      // must not replace the rows that it has received since.
-      else if (!meta.marks.hidden.has(uid)) throw unknownTable(uid);
-    }
+    for (const uid of group.uids) checkTable(meta, uid, mergeTarget);
   }
   for (const schema of schemas)
     if (group.schemaVersion !== (schema!.schema.version & 0xffff)) checkColumns(schema!, group);
   return tids;
+}
+
+function checkTable(meta: Meta, uid: number, mergeTarget: MergeTarget | undefined): void {
+  const { hidden, sealed } = meta.marks;
+  if (mergeTarget === 'dropped') {
+    // Another undo has brought the table back. These rows must not replace those that it has
+    // received since.
+    if (!hidden.has(uid)) throw unknownTable(uid);
+    return;
+  }
+  // The seal holds back the successor's senders, and not the merge that has asked for it.
+  if (mergeTarget === 'live' && sealed.has(uid) && !hidden.has(uid)) return;
+  meta.checkWritable(uid);
 }
 
 /** The group's one schema, or those that share it. Undefined stands for an unknown one. */

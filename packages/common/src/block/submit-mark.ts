@@ -15,8 +15,10 @@ const RULES = [undefined, ...SUBMIT_RULES] as const;
 const COLUMNS_AT = 12;
 const MODE_AT = 14;
 const RULE_AT = 15;
-/** The highest bit of the rule's byte. */
-const TO_DROPPED = 0x80;
+/** The highest two bits of the rule's byte hold the position in `MERGE_TARGETS`. */
+const MERGE_SHIFT = 6;
+const RULE_MASK = (1 << MERGE_SHIFT) - 1;
+const MERGE_TARGETS = [undefined, 'live', 'dropped'] as const;
 /**
  * This field holds `undoId` if the mark has a sender, and `copiedFrom` otherwise. They can share it
  * because a pipe's write never has a sender.
@@ -31,16 +33,19 @@ const NUMBER_AT = 32;
  */
 export type SubmitMode = (typeof MODES)[number];
 
+/** The kind of table to which an undo writes while it merges a successor into a dropped table. */
+export type MergeTarget = NonNullable<(typeof MERGE_TARGETS)[number]>;
+
 /** The contents of a mark. */
 export interface SubmitMark {
   readonly mode: SubmitMode;
   /** Overrides `update` for an `insert`. Only the leader acts on it, before it logs the rows. */
   readonly rule: SubmitRule | undefined;
   /**
-   * Whether the rows go to dropped tables, as when `undo` copies them from those tables'
-   * successors. The vnode then requires that the tables are dropped, and accepts rows of any age.
+   * Set for the writes of a merge. The vnode then requires tables of this kind, and accepts rows of
+   * any age, also for sealed tables.
    */
-  readonly isToDropped: boolean;
+  readonly mergeTarget: MergeTarget | undefined;
   /** The id of the database that a pipe has copied the rows from, or 0. */
   readonly copiedFrom: number;
   /** Unless `sender` is 0, a vnode applies each `number` of it once, like those of changes. */
@@ -53,7 +58,7 @@ export interface SubmitMark {
 const UNMARKED: SubmitMark = {
   mode: 'insert',
   rule: undefined,
-  isToDropped: false,
+  mergeTarget: undefined,
   copiedFrom: 0,
   sender: 0,
   number: 0,
@@ -73,8 +78,8 @@ export function readMark(payload: Uint8Array): SubmitMark {
   const id = view.getFloat64(ID_AT, true);
   return {
     mode: MODES[payload[MODE_AT]!]!,
-    rule: RULES[payload[RULE_AT]! & ~TO_DROPPED],
-    isToDropped: (payload[RULE_AT]! & TO_DROPPED) !== 0,
+    rule: RULES[payload[RULE_AT]! & RULE_MASK],
+    mergeTarget: MERGE_TARGETS[payload[RULE_AT]! >> MERGE_SHIFT],
     copiedFrom: sender === 0 ? id : 0,
     sender,
     number: view.getFloat64(NUMBER_AT, true),
@@ -88,7 +93,7 @@ export function markSubmit(
   {
     mode = 'insert',
     rule,
-    isToDropped = false,
+    mergeTarget,
     copiedFrom = 0,
     sender = 0,
     number = 0,
@@ -99,7 +104,7 @@ export function markSubmit(
   const view = new DataView(marked.buffer);
   view.setUint32(0, SUBMIT_MARK_BYTES, true);
   marked[MODE_AT] = MODES.indexOf(mode);
-  marked[RULE_AT] = RULES.indexOf(rule) | (isToDropped ? TO_DROPPED : 0);
+  marked[RULE_AT] = RULES.indexOf(rule) | (MERGE_TARGETS.indexOf(mergeTarget) << MERGE_SHIFT);
   view.setFloat64(ID_AT, sender === 0 ? copiedFrom : undoId, true);
   view.setFloat64(SENDER_AT, sender, true);
   view.setFloat64(NUMBER_AT, number, true);

@@ -69,6 +69,18 @@ export const undoRemainder = struct({
 /** See `undoRemainder`. */
 export type UndoRemainder = TypeOf<typeof undoRemainder>;
 
+/** The part of a dropped table that holds copies of its successor's rows. */
+export const copyRange = struct({
+  uid: f64,
+  /** From this stored time on, the table has no rows or states of its own. */
+  from: f64,
+  /** Whether it had such rows, which are in the successor now. */
+  hasLent: bool,
+});
+
+/** See `copyRange`. */
+export type CopyRange = TypeOf<typeof copyRange>;
+
 /** A statement that can be undone. Its `id` is taken from the uids, so it is never reused. */
 export const undoable = struct({
   id: f64,
@@ -81,6 +93,8 @@ export const undoable = struct({
    * only the first.
    */
   isShared: since(Level.sharedChanges, bool),
+  /** Set once an undo has begun to merge successors. Only its latest `attempt` may go on. */
+  merge: since(Level.exactMerges, struct({ attempt: f64, ranges: list(copyRange) })),
 });
 
 /** See `undoable`. */

@@ -21,13 +21,14 @@ import { call, service } from '../call.ts';
 import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import {
+  copyRange,
   undoRemainder,
   undoable,
   undoableFields,
   unlisted,
   unlistedFields,
 } from '../records/undo.ts';
-import { batchOf, sqlType } from '../values.ts';
+import { batchOf, columns, schema, sqlType } from '../values.ts';
 
 const options = { since: Level.undo, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
 
@@ -155,6 +156,14 @@ export const batchedDropCalls = service('feed', {
 });
 
 const mergeOptions = { ...stepOptions, since: Level.mergedSuccessors };
+const attemptOptions = { ...stepOptions, since: Level.exactMerges };
+const attemptFields = { db: string, id: f64, attempt: f64 };
+
+/** How far expiry has removed the rows of a schema, for a vgroup that takes some of them over. */
+const inheritedRemoval = struct({ vgId: u32, uid: f64, removedBefore: f64 });
+
+/** See `inheritedRemoval`. */
+export type InheritedRemoval = TypeOf<typeof inheritedRemoval>;
 
 /**
  * The steps of an undo of `drop tables` that merges successors: the tables that senders have created in
@@ -179,6 +188,24 @@ export const successorCalls = service('feed', {
     request: struct({ db: string, id: f64, tables: list(struct({ uid: f64, holderUid: f64 })) }),
     response: list(struct({ uid: f64, newName: string })),
   }),
+  /** Begins an attempt to merge, and ends all earlier ones. Returns the copies that those have left. */
+  beginMerge: call({
+    ...attemptOptions,
+    request: struct({ db: string, id: f64 }),
+    response: struct({ attempt: f64, ranges: list(copyRange) }),
+  }),
+  /** Returns what the rows of a supertable hold now. Throws if a later attempt has begun. */
+  checkMerge: call({
+    ...attemptOptions,
+    request: struct({ ...attemptFields, schemaUid: f64 }),
+    response: struct({ schema, keptColumns: columns, hasDroppedRollup: bool }),
+  }),
+  /** Stores these ranges of dropped tables, and empties them. Throws if a later attempt has begun. */
+  clearCopies: call({
+    ...attemptOptions,
+    request: struct({ ...attemptFields, ranges: list(copyRange) }),
+    response: nothing,
+  }),
   /**
    * Makes the writes to some tables of a vgroup wait for a few seconds, which a repeated call extends.
    * Returns the id of the seal, or nothing while other tables of the vgroup are sealed.
@@ -201,6 +228,8 @@ export const successorCalls = service('feed', {
       sealId: f64,
       /** `from` and `to` are the stored times of the successor's first and last row. */
       pairs: list(struct({ uid: f64, successor: likelyTable, from: f64, to: f64 })),
+      attempt: since(Level.exactMerges, f64),
+      removals: since(Level.exactMerges, list(inheritedRemoval)),
     }),
     response: list(struct({ uid: f64, newName: string })),
   }),

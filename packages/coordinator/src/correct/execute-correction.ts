@@ -2,7 +2,7 @@
  * Runs or explains a `delete`, an `update` or `drop tables`. Warns the client of likely mistakes in
  * the statement (slips.ts), and says how to undo it.
  */
-import { TaosError, withWarnings } from '@tdnode/common';
+import { ErrorCode, TaosError, withWarnings } from '@tdnode/common';
 import { build } from '@tdnode/sql';
 import { requireRights } from '../access/rights.ts';
 import { executeExplain } from '../select/select.ts';
@@ -24,6 +24,12 @@ import { explainDropTables } from './explain-drop-tables.ts';
 import { findSlips } from './slips.ts';
 import { executeUpdate } from './update.ts';
 
+/** The errors of the mnode and of a vnode for a table that has gone. */
+const TABLE_GONE: ReadonlySet<number> = new Set([
+  ErrorCode.MND_INVALID_TABLE_NAME,
+  ErrorCode.TDB_INVALID_TABLE_ID,
+]);
+
 /** Runs a statement whose rights have been checked. Throws TaosError. */
 export async function executeCorrection(
   statement: ChangeByCondition,
@@ -37,6 +43,8 @@ export async function executeCorrection(
     rows = await applyChange(statement, correction);
   } catch (error) {
     await undo.end();
+    if (await wasOvertakenByUndo(error, correction))
+      return executeCorrection(statement, session, run);
     throw undo.id === 0 ? error : withAdvice(error, adviceFor(undo.id, correction));
   }
   await undo.end();
@@ -50,6 +58,20 @@ export async function executeCorrection(
   if (undo.refusal !== undefined) warnings.push(`this cannot be undone, because ${undo.refusal}`);
   const result = { kind: 'affected', rows, ...(undo.id !== 0 && { changeId: undo.id }) } as const;
   return withWarnings(result, [...warnings, ...correction.warnings]);
+}
+
+/**
+ * Whether the statement has changed nothing, because an undo has merged its table into an older one
+ * of the same name. Uids only fall that way, so the repetitions come to an end.
+ */
+async function wasOvertakenByUndo(
+  error: unknown,
+  { table, undo, environment }: Correction,
+): Promise<boolean> {
+  if (!(error instanceof TaosError && TABLE_GONE.has(error.code)) || undo.hasChanged) return false;
+  if (table.kind !== 'child') return false;
+  const [holder] = await environment.mnode.tables(table.db, [table.name]);
+  return holder !== undefined && holder.schemaUid === table.schemaUid && holder.uid < table.uid;
 }
 
 function applyChange(statement: ChangeByCondition, correction: Correction): Promise<number> {

@@ -63,6 +63,11 @@ export class UndoEntry {
     this.#listedAt = this.#environment.clock.monotonic();
   }
 
+  /** Whether the statement has changed a row or a tag so far. */
+  get hasChanged(): boolean {
+    return this.#changedRows > 0 || this.#tagBytes > 0;
+  }
+
   addRows(rows: number): void {
     this.#changedRows += rows;
   }

@@ -150,6 +150,19 @@ export class TableReader {
     }
   }
 
+  /** By name, the first stored time of each table that has rows in a range. */
+  async firstTimes(group: Group, { from, to }: TimeRange): Promise<Map<string, number>> {
+    const { layout } = group;
+    const all = wholeRowsFragment(layout.uid, { ...layout, columns: layout.columns.slice(0, 1) });
+    const scan = { ...all.scan, from, to };
+    const fragment = { ...all, ...this.#selection(group), scan, tableLimit: 1 };
+    const firsts = new Map<string, number>();
+    for await (const { rows, columns } of this.#run(fragment, group))
+      for (const run of tableRuns(columns[1] as StrVector, rows))
+        firsts.set(run.table, (columns[0] as F64Vector).data[run.from]!);
+    return firsts;
+  }
+
   /**
    * The last stored time in a supertable or normal table; -Infinity if it has no rows. If it has
    * dropped tables, the result is at least the present, since an undrop may bring their rows back.

@@ -5,9 +5,8 @@ import type { SqlResult } from '../sql-service.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
 import { TableReader } from '../tables/table-reader.ts';
 import { RestoredSeries } from './divided-series.ts';
-import { HASHED_NAME, findSuccessors, type Predecessor } from './find-successors.ts';
-import { mergeSuccessors } from './merge-successors.ts';
-import { NOTHING_COPIED, type Pair } from './successor-rows.ts';
+import { HASHED_NAME, findSuccessors, type Predecessor } from './merge/find-successors.ts';
+import { mergeSuccessors } from './merge/merge-successors.ts';
 import { undoFailed, type UndoRun } from './undo-run.ts';
 
 /**
@@ -20,6 +19,12 @@ const RETRY_MS = 250;
  * after a few seconds.
  */
 const MAX_IDLE_STEPS = 60;
+
+/** A table that is back, and its name. */
+interface Returned {
+  readonly uid: number;
+  readonly newName: string;
+}
 
 /** Undoes `drop tables`, in steps. The last of them removes the change. Throws TaosError. */
 export async function undoDropTables(run: UndoRun): Promise<SqlResult> {
@@ -39,6 +44,10 @@ class TablesUndo {
   #named: string[] = [];
   #renamed = 0;
   #renameExample = '';
+  /** The new names of the tables that could not be merged without a loss of summaries. */
+  readonly #apart: string[] = [];
+  /** The names of the tables that have lent rows to a successor, and returned without it. */
+  readonly #lenders: string[] = [];
 
   constructor(run: UndoRun) {
     this.#run = run;
@@ -49,7 +58,7 @@ class TablesUndo {
     const { database, change, environment } = this.#run;
     const { mnode, featureLevel } = environment.select;
     for (;;) {
-      if (featureLevel() >= Level.mergedSuccessors) await this.#returnWithSuccessors();
+      if (featureLevel() >= Level.exactMerges) await this.#returnWithSuccessors();
       environment.account.throwIfAborted();
       const { restored, lost } = await mnode.feed.undropChildTables({
         db: database.name,
@@ -58,6 +67,8 @@ class TablesUndo {
       if (restored.length === 0)
         return [
           ...lossWarnings(lost),
+          ...apartWarnings(this.#apart),
+          ...lenderWarnings(this.#lenders),
           ...renameWarnings(this.#renamed, this.#renameExample),
           ...(await this.#series.findDivided(this.#run)),
         ];
@@ -91,14 +102,32 @@ class TablesUndo {
     const own = listed.filter(({ supertable }) => supertable === listed[0]!.supertable);
     const names = new Map(own.map(({ uid, name }) => [uid, name]));
     const predecessors = await findSuccessors(this.#run, own);
-    const tables = predecessors
-      .filter(({ successor }) => successor === undefined)
-      .map(({ table, holderUid }) => ({ uid: table.uid, holderUid }));
-    for (const { uid, newName } of await feed.undropTables({ ...key, tables }))
+    const single = predecessors.filter(({ successor }) => successor === undefined);
+    for (const { uid, newName } of await this.#undrop(single)) {
       this.#count(names.get(uid)!, newName);
-    for await (const { uid, newName } of mergeSuccessors(this.#run, predecessors.flatMap(pairOf)))
-      this.#count(names.get(uid)!, newName);
+      if (change.merge?.ranges.some((range) => range.uid === uid && range.hasLent) === true)
+        this.#lenders.push(newName);
+    }
+    const couples = predecessors.flatMap(({ table, successor }) =>
+      successor === undefined ? [] : { predecessor: table, successor },
+    );
+    const apart = new Set<number>();
+    for await (const outcome of mergeSuccessors(this.#run, couples)) {
+      if (outcome.kind === 'apart') apart.add(outcome.uid);
+      else this.#count(names.get(outcome.uid)!, outcome.newName);
+    }
+    const unmerged = await this.#undrop(predecessors.filter(({ table }) => apart.has(table.uid)));
+    this.#run.counts.restored += unmerged.length;
+    this.#apart.push(...unmerged.map(({ newName }) => newName));
     return true;
+  }
+
+  /** Brings tables back as they are. One whose name has changed hands stays dropped. */
+  async #undrop(predecessors: readonly Predecessor[]): Promise<readonly Returned[]> {
+    if (predecessors.length === 0) return [];
+    const { database, change, environment } = this.#run;
+    const tables = predecessors.map(({ table, holderUid }) => ({ uid: table.uid, holderUid }));
+    return environment.select.mnode.feed.undropTables({ db: database.name, id: change.id, tables });
   }
 
   #count(name: string, newName: string): void {
@@ -125,8 +154,18 @@ class TablesUndo {
   }
 }
 
-function pairOf({ table, successor }: Predecessor): Pair[] {
-  return successor === undefined ? [] : [{ predecessor: table, successor, copied: NOTHING_COPIED }];
+function apartWarnings(names: readonly string[]): string[] {
+  if (names.length === 0) return [];
+  return [
+    `${names.length} tables, such as ${names[0]}, are back beside the tables that replaced them, because only their rollups still have some of their rows; keep both tables of each series`,
+  ];
+}
+
+function lenderWarnings(names: readonly string[]): string[] {
+  if (names.length === 0) return [];
+  return [
+    `${names.length} tables, such as ${names[0]}, are back without their later rows: an interrupted undo had moved those to the tables that replaced them, which have been dropped or changed since`,
+  ];
 }
 
 function lossWarnings(tables: number): string[] {

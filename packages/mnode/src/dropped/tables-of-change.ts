@@ -26,6 +26,13 @@ export function requireChange({ undoables }: DbState, id: number): Undoable {
   throw invalidOperation('no such change', `change ${id} was undone or purged meanwhile`);
 }
 
+/** A table that the change has dropped, unless it or its vgroup or supertable has gone since. */
+export function returnable(db: DbState, change: Undoable, uid: number): Dropped | undefined {
+  const entry = db.dropped.get(uid);
+  if (entry?.undoId !== change.id || !db.schemaByUid.has(entry.stableUid)) return undefined;
+  return db.vgroups.some(({ vgId }) => vgId === entry.vgIds[0]) ? entry : undefined;
+}
+
 /** Finds the tables for one step of an undo. */
 export function nextTables(db: DbState, { id, effect }: Undoable): NextTables {
   assert(effect.kind === 'tables', 'only the change of drop tables is undone here');

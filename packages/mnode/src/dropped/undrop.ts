@@ -17,6 +17,7 @@ import { addDroppedRollups, scratchDatabase } from '../sdb/scratch.ts';
 import { closeCarrier } from './carriers.ts';
 import { movedViewRecord } from '../views/moved-view.ts';
 import { undropLossRecords } from '../streams/loss-records.ts';
+import { abandonRecords } from './merge-copies.ts';
 import { withReopened } from './reopen.ts';
 import { ReturningChildren } from './returning-children.ts';
 
@@ -113,6 +114,7 @@ async function bringBack(context: Context, find: FindDropped, returning: Returni
     requireRestorable(context, db, entry, name);
     children?.requireStillFreeNames();
     await commit(context, [
+      ...(db === undefined ? [] : abandonRecords(db, [entry])),
       { kind: 'undrop', db: db?.name ?? '', id: entry.id, name },
       ...(db?.droppedRollups.has(entry.id) === true ? undropRollupRecords(db, entry, name) : []),
       ...(db === undefined

@@ -361,6 +361,7 @@ function apply(vnode: FakeVnode, change: Change): void {
     case 'corrected':
     case 'keepDeleted':
     case 'setExpiry':
+    case 'inheritRemoval':
     case 'trackRemovals':
       throw new Error(`the mnode sends no ${change.kind}`);
   }

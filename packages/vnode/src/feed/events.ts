@@ -93,6 +93,7 @@ function eventsOfChange(meta: Meta, change: Change, offset: number): FeedEvent[]
     case 'setTag':
       return [{ kind: 'tagChanged', ...table(change.uid), colId: change.colId }];
     case 'deleteRows': {
+      if (change.isOfCopies === true) return [];
       const { uid, from, to, isRetraction = false } = change;
       return [{ kind: 'deleted', ...table(uid), from, to, isRetraction }];
     }
@@ -114,6 +115,7 @@ function eventsOfChange(meta: Meta, change: Change, offset: number): FeedEvent[]
     case 'placement':
     case 'seal':
     case 'setExpiry':
+    case 'inheritRemoval':
     case 'trackRemovals':
     case 'sequence':
     case 'copy':

@@ -25,13 +25,15 @@ export interface ChunkLimits {
   readonly hasChangesFirst?: boolean;
   /** Without the records that were copied from this database. */
   readonly exceptFrom?: number | undefined;
+  /** Without the rows that a merge has copied into dropped tables, and may have taken back since. */
+  readonly exceptCopies?: boolean;
 }
 
 /** Returns the chunk that begins at `from`. It is empty if that record is not final or not retained. */
 export function readChunk(
   { log, proofs }: { readonly log: RetainedLog; readonly proofs: RecordProofs },
   from: number,
-  { end = Infinity, hasChangesFirst = false, exceptFrom }: ChunkLimits = {},
+  { end = Infinity, hasChangesFirst = false, exceptFrom, exceptCopies = false }: ChunkLimits = {},
 ): Chunk {
   const groups: SubmitGroup[] = [];
   const changes: CopiedRecord[] = [];
@@ -43,7 +45,9 @@ export function readChunk(
     last = record;
     if (exceptFrom !== undefined && originOf(record) === exceptFrom) continue;
     if (isChange) changes.push(record);
-    if (type === RecordType.submit) for (const group of readSubmit(payload)) groups.push(group);
+    if (type !== RecordType.submit) continue;
+    if (exceptCopies && readMark(payload).mergeTarget === 'dropped') continue;
+    for (const group of readSubmit(payload)) groups.push(group);
   }
   if (last !== undefined) proofs.remember(last);
   return { from, next: last === undefined ? from : last.version + 1, groups, changes };

@@ -125,7 +125,9 @@ function isOutdated(meta: Meta, selection: FeedSelection): boolean {
 function* readRows(read: Read, selection: RowSelection): Frames {
   const { vnode, from, history, withEvents = false, exceptFrom } = read;
   const { meta, log } = vnode;
-  const chunk = readChunk(vnode, from, { hasChangesFirst: withEvents, exceptFrom });
+  // A pipe compares an undropped table, and so gets the rows that a merge has left in it.
+  const exceptCopies = read.withIds === true;
+  const chunk = readChunk(vnode, from, { hasChangesFirst: withEvents, exceptFrom, exceptCopies });
   const events = withEvents ? { events: eventsOf(meta, chunk, read).filter(isOfUserTable) } : {};
   if (read.withIds === true) {
     const unreadable = unreadableOf(meta, chunk, read.supertable);

@@ -190,6 +190,8 @@ export class Meta {
       if (change.kind === 'placement') ({ lastSplit } = change);
       if (change.kind === 'deleteRows' && change.isStable && lastSplit < marks.lastSplit)
         throw outdatedPlacement(marks.lastSplit);
+      // The mnode has ordered this after the table's drop and before its return.
+      if (change.kind === 'deleteRows' && change.isOfCopies === true) continue;
       if (change.kind === 'deleteRows' && change.isDropped === true && marks.hidden.has(change.uid))
         continue;
       if (change.kind === 'setTag' || change.kind === 'deleteRows') this.checkWritable(change.uid);
@@ -278,6 +280,12 @@ export class Meta {
       case 'setExpiry': {
         const schema = this.#schemas.get(change.uid);
         if (schema !== undefined) schema.expiry = change.expiry;
+        return [];
+      }
+      case 'inheritRemoval': {
+        const schema = this.#schemas.get(change.uid);
+        if (schema !== undefined && schema.expiry.removedBefore < change.removedBefore)
+          schema.expiry = { ...schema.expiry, removedBefore: change.removedBefore };
         return [];
       }
       case 'keepColumns': {

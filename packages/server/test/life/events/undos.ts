@@ -3,6 +3,7 @@ import { Level } from '@tdnode/contracts';
 import { pause, type Dice } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import {
+  DAY,
   rowsOf,
   spanOf,
   type Change,
@@ -47,8 +48,15 @@ function canReturn(table: Table, { reference, level }: World): boolean {
   const last = reference.lastNamed(table.name)!;
   const isSuccessor =
     last.state === 'live' && last.predecessor === table && last.site === table.site;
-  const isMerged = isSuccessor && level >= Level.mergedSuccessors;
+  const isMerged =
+    isSuccessor && level >= Level.exactMerges && !mayStayApart(table, last, reference);
   return table.state === 'dropped' && (last === table || isMerged);
+}
+
+/** Whether a table has rows that may be left only in a rollup, from its successor's first day on. */
+function mayStayApart(table: Table, successor: Table, { recentFrom }: Reference): boolean {
+  const firstDay = Math.floor(spanOf(successor).from / DAY) * DAY;
+  return table.rows.keys().some((ts) => ts >= firstDay && ts < recentFrom);
 }
 
 /** Undoes what can be undone, from the newest change to the oldest or the other way. `check` runs after each. */

@@ -11,9 +11,9 @@ import {
   type TableMeta,
   type successorCalls,
 } from '@tdnode/contracts';
-import { TableReader, type Group } from '../tables/table-reader.ts';
-import { currentTables, undoFailed, type UndoRun } from './undo-run.ts';
-import { readTags } from './undo-tags.ts';
+import { TableReader, type Group } from '../../tables/table-reader.ts';
+import { currentTables, undoFailed, type UndoRun } from '../undo-run.ts';
+import { readTags } from '../undo-tags.ts';
 
 type Listed = ResponseOf<typeof successorCalls.tablesToUndrop>;
 
