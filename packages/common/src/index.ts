@@ -35,6 +35,7 @@ export {
 export { JSON_BYTES_MAX, jsonTagOf } from './types/json-tag.ts';
 export { holdsNumber, integerRangeOf, lengthAs, tickScaler } from './types/value-fit.ts';
 export type { Exactness, IntegerRange, TickScaler } from './types/value-fit.ts';
+export { overflowLabels } from './types/overflow-labels.ts';
 export { unsupportedType } from './types/unsupported-types.ts';
 export { INVALID_HEX, stringText, varbinaryOf, varbinaryText } from './types/varbinary.ts';
 export type { Column, Precision, Schema, TableKind, TagValue } from './types/schema.ts';

@@ -309,6 +309,8 @@ export const Level = {
   backupSerials: 41,
   /** The merge of a successor can take its copies back, and moves the states of rollups too. */
   exactMerges: 41,
+  /** Vnodes compute `label_value`. */
+  labelValues: 41,
 } as const;
 
 /** The highest level that this build supports. */

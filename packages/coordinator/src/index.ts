@@ -24,7 +24,6 @@ export { statementKinds } from './statements/statement-kind.ts';
 export type { StatementKind } from './statements/statement-kind.ts';
 export { SERIES_KEY_MAX, PointBatch } from './write/points/point-batch.ts';
 export type { ReadKey, Refusal } from './write/points/point-batch.ts';
-export { overflowLabels } from './write/points/overflow.ts';
 export { POINT_DATABASE_KEEP, POINT_DATABASE_OPTIONS } from './write/points/point-catalog.ts';
 export type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
 export type { PointCounts } from './write/points/point-writer.ts';

@@ -6,11 +6,11 @@ import { allOf, NEVER, whereClause } from './compile/condition.ts';
 import { rangeSql, tickOf } from './compile/timeline.ts';
 import { measurementsOf } from './measurements.ts';
 import { InfluxQueryError } from './query-error.ts';
+import { refuseOtherSpellings, refuseUnquotedValues } from './removal-slips.ts';
 import type { QuerySession } from './session.ts';
 import type { Delete } from './syntax.ts';
 import { tagConditionSql } from './tag-condition.ts';
 import { splitCondition } from './time-range.ts';
-import { refuseUnquotedValues } from './unquoted-values.ts';
 
 /** The earliest time of InfluxDB, in nanoseconds. */
 const EARLIEST = -(2n ** 63n) + 2n;
@@ -38,7 +38,9 @@ export async function runDelete(
       tagConditionSql(rest, one, session),
       ...rangeSql('_c0', times, tickOf(one.database.options.precision)),
     ];
-    return allOf(conditions) === NEVER ? [] : statementOf(kind, one.table, conditions);
+    if (allOf(conditions) === NEVER) return [];
+    if (rest !== undefined) refuseOtherSpellings(rest, one);
+    return statementOf(kind, one.table, conditions);
   });
   await data.executeAsOneChange(statements, text, context);
 }

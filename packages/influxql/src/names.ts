@@ -19,13 +19,16 @@ export interface Names {
   readonly tags: readonly string[];
 }
 
+/** Whether TDnode adds a tag of this name for its own use. */
+export function isInternalTag(name: string): boolean {
+  return name === PLACEHOLDER_TAG || name === POLICY_TAG;
+}
+
 /** The fields and tags of a supertable, without the tags that TDnode adds. */
 export function namesOfSchema({ columns, tags }: Schema): Names {
   return {
     fields: new Map(columns.slice(1).map((column) => [column.name, kindOf(column)])),
-    tags: tags
-      .map(({ name }) => name)
-      .filter((name) => name !== PLACEHOLDER_TAG && name !== POLICY_TAG),
+    tags: tags.map(({ name }) => name).filter((name) => !isInternalTag(name)),
   };
 }
 

@@ -2,13 +2,15 @@
 import { printName, printTableName } from '@tdnode/sql';
 import { contextWith, firstColumnStrings, writeSeriesKey } from '@tdnode/coordinator';
 import { NEVER, whereClause } from './compile/condition.ts';
+import { tagValue } from './compile/stored-values.ts';
+import { isNull } from './compile/values.ts';
 import {
   measurementsOf,
   requireDatabase,
   type Measurement,
   type NamedSource,
 } from './measurements.ts';
-import { namesOfSchema, shownName } from './names.ts';
+import { isInternalTag, namesOfSchema, shownName } from './names.ts';
 import { durationText } from './policy.ts';
 import type { SeriesHead, SeriesPart } from './results-json.ts';
 import { cellOf } from './series.ts';
@@ -161,9 +163,15 @@ async function rowsOf(
       typeof key === 'string' ? key === name : request.session.patterns.get(key.pattern).test(name),
     );
   const rows: string[][] = [];
-  for (const tag of tags.filter((one) => isRequested(shownName(one)))) {
-    const values = (await tagRows([tag], measurement, request)).flatMap(([value]) => value ?? []);
-    for (const value of new Set(values.sort())) rows.push([shownName(tag), value]);
+  // A key that is no tag may be a label in the overflow tag.
+  const known = new Set(tags.map(shownName));
+  const others = keys.filter((key) => typeof key === 'string').filter((key) => !known.has(key));
+  const requested = tags.filter((one) => isRequested(shownName(one)));
+  for (const tag of [...new Set([...requested, ...others])].sort()) {
+    const value = tagValue(tag, measurement.table.schema, ({ name }) => printName(name));
+    if (isNull(value) || isInternalTag(tag)) continue;
+    const values = (await tagRows([value.sql], measurement, request)).flatMap(([one]) => one ?? []);
+    for (const one of new Set(values.sort())) rows.push([shownName(tag), one]);
   }
   return rows;
 }
@@ -174,7 +182,7 @@ async function seriesKeys(
   request: ShowRequest,
 ): Promise<readonly string[]> {
   const tags = tagsOf(measurement);
-  return (await tagRows(tags, measurement, request)).map((values) => {
+  return (await tagRows(tags.map(printName), measurement, request)).map((values) => {
     const given = tags.flatMap((tag, i): [string, string][] =>
       values[i] === undefined ? [] : [[shownName(tag), values[i]]],
     );
@@ -182,7 +190,7 @@ async function seriesKeys(
   });
 }
 
-/** These tags of the child tables that meet the condition; undefined where a series has none. */
+/** These tags, given as SQL, of the child tables that meet the condition; undefined where a series has none. */
 async function tagRows(
   tags: readonly string[],
   measurement: Measurement,
@@ -194,7 +202,7 @@ async function tagRows(
   const where = statement.where && withoutTimes(statement.where);
   const condition = tagConditionSql(where, measurement, session);
   if (condition === NEVER) return [];
-  const selected = (tags.length === 0 ? [schema.tags[0]!.name] : tags).map(printName).join(', ');
+  const selected = tags.length === 0 ? printName(schema.tags[0]!.name) : tags.join(', ');
   const rowsOfTags = statement.what === 'series' ? 'tags' : 'distinct';
   const result = await session.data.query(
     `select ${rowsOfTags} ${selected} from ${printTableName(table)}${whereClause([condition])}`,

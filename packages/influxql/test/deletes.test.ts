@@ -68,6 +68,9 @@ test.each([
   ['drop series where _name =~ /^cpu/', 'mem a1'],
   ['delete where _name !~ /^cpu/', 'cpu a123 b123|cpu2 a1'],
   ["delete where _name = ''", ALL],
+  ["drop series where __name__ != 'cpu'", 'cpu a123 b123'],
+  ["drop series where Host = 'a'", ALL],
+  ["drop series from cpu where Host::tag != 'a'", 'cpu2 a1|mem a1'],
   ['drop measurement cpu', 'cpu2 a1|mem a1'],
   ['drop measurement absent', ALL],
   ['drop database absent', ALL],
@@ -78,6 +81,11 @@ test.each([
 
 test.each([
   ["delete where load = ''", 'fields not supported'],
+  ["delete from cpu where host::field != 'a'", 'fields not supported'],
+  ["delete from cpu where ts < '2020-01-01'", 'the timestamp is called time'],
+  ["drop series from cpu where Host != 'a'", 'no tag Host, but has host'],
+  ['delete where HOST !~ /a/', 'no tag HOST, but has host'],
+  ["drop series where _name != 'CPU'", 'does not match the measurement cpu'],
   ['delete from cpu where time < @2 or time > @2', 'joined by AND'],
   ['delete from cpu where time != @2', 'invalid operator'],
   ["delete from cpu where time < '2030-02-30'", 'invalid time'],
@@ -144,6 +152,17 @@ test.each([
     (await run(`${text} where ${where}`, { db: 'names' })).series ?? [];
   expect((await read('select v from /./')).map(({ name }) => name).join(' ')).toBe(names);
   expect((await read('show measurements'))[0]?.values.join(' ') ?? '').toBe(names);
+});
+
+test.each([
+  ["tbname != 'x'", 'fields not supported in this WHERE clause: tbname'],
+  [`"http.route" != '/'`, 'no tag http.route, but has http_route'],
+  ["_name != 'web.hits'", 'does not match the measurement web_hits'],
+])('a name that is stored in another spelling is not read as empty: %s', async (where, reason) => {
+  const db = 'spellings';
+  await post(`/write?db=${db}`, 'web_hits,host=a,http_route=/ v=1,tbname="x" 1');
+  expect((await run(`drop series where ${where}`, { db })).error).toContain(reason);
+  expect(await stored(db)).toBe('web_hits a1');
 });
 
 test('a duration is rounded up, and never shortens the keep of a database that exists', async () => {

@@ -34,6 +34,7 @@ export const scalarName = nameFrom({
     pg shift, pg sinh, pg split_part, pg sqrt, pg substr, pg tanh, pg time to_char, pg to_hex,
     pg translate, pg trunc, pg width_bucket, pg write, row value`),
   [Level.zonedBuckets]: names(`pg zoned bucket`),
+  [Level.labelValues]: names(`label_value`),
 });
 
 /** From this level on, vnodes can compute any expression. */

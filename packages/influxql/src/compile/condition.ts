@@ -79,6 +79,9 @@ function termsOf(condition: Expression, operator: string): Expression[] {
 /** In a condition it means the measurement, unless that has a tag or field of this name. */
 export const MEASUREMENT_KEY = '_name';
 
+/** Prometheus' label for the name of a metric. Only series with a shortened measurement store it. */
+export const METRIC_KEY = '__name__';
+
 const EMPTY: Value = { sql: "''", kind: 'string', constant: '' };
 
 function comparison({ operator: written, left, right }: Binary, scope: ConditionScope): string {
@@ -88,9 +91,13 @@ function comparison({ operator: written, left, right }: Binary, scope: Condition
   };
   const side = (part: Expression): Value => {
     const value = valueOf(part, operand);
-    if (part.kind !== 'reference' || !isNull(value)) return value;
-    if (part.name !== MEASUREMENT_KEY) return EMPTY;
-    return { sql: quoted(scope.measurement), kind: 'string', constant: scope.measurement };
+    if (part.kind !== 'reference') return value;
+    const { measurement } = scope;
+    if (part.name === METRIC_KEY && value.isTag === true)
+      return { sql: `coalesce(${tagText(value)}, ${quoted(measurement)})`, kind: 'string' };
+    if (!isNull(value)) return value;
+    if (part.name !== MEASUREMENT_KEY && part.name !== METRIC_KEY) return EMPTY;
+    return { sql: quoted(measurement), kind: 'string', constant: measurement };
   };
   if (written === '=~' || written === '!~') {
     const [subject, pattern] = left.kind === 'pattern' ? [right, left] : [left, right];

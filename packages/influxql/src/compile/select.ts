@@ -1,8 +1,8 @@
 /** Compiles a select, with its subqueries, to one SQL query in dialect 3 for each measurement name. Pure. */
-import { SqlType, type Column, type Precision } from '@tdnode/common';
+import type { Column, Precision } from '@tdnode/common';
 import type { RequestPatterns } from '@tdnode/query';
 import { printName, printTableName } from '@tdnode/sql';
-import { kindOf, PLACEHOLDER_TAG } from '@tdnode/coordinator';
+import { PLACEHOLDER_TAG } from '@tdnode/coordinator';
 import { arePointwise } from '../functions.ts';
 import type { Measurement } from '../measurements.ts';
 import { withinPolicy } from '../policy.ts';
@@ -19,6 +19,7 @@ import {
 import { columnRows, type PointSource } from './columns.ts';
 import { conditionSql, NEVER } from './condition.ts';
 import { columnsSql, filtered, isEmpty, partitionBy, QueryBuilder, type Rows } from './rows.ts';
+import { fieldValue, tagValue } from './stored-values.ts';
 import { rangeSql, tickOf, Windows } from './timeline.ts';
 import { readableRange } from './transforms.ts';
 import { castValue, isNull, NULL, tagText, type Value } from './values.ts';
@@ -177,15 +178,6 @@ function pointsOf(
   };
 }
 
-/** A stored column, with its name as SQL. */
-export function storedValue(column: Column, sql: string, isTag: boolean): Value {
-  const kind = kindOf(column);
-  if (isTag) return { sql, kind, isTag, native: kind === 'string' ? undefined : sql };
-  if (column.type === SqlType.TIMESTAMP)
-    return { sql: `cast(${sql} as bigint)`, kind, native: sql };
-  return { sql, kind };
-}
-
 function storedInput(
   { table, database, policy }: Measurement,
   groupTags: readonly string[],
@@ -195,10 +187,11 @@ function storedInput(
   const { columns, tags } = table.schema;
   // The qualifier keeps user names from colliding with generated ones.
   const nameOf = ({ name }: Column): string => `m.${printName(name)}`;
-  const values = new Map([
-    ...columns.map((one) => [one.name, storedValue(one, nameOf(one), false)] as const),
-    ...tags.map((one) => [one.name, storedValue(one, nameOf(one), true)] as const),
-  ]);
+  const fields = new Map(columns.map((one) => [one.name, fieldValue(one, nameOf(one))]));
+  const resolve = ({ name, cast }: Reference): Value => {
+    const field = cast === 'tag' ? undefined : fields.get(name);
+    return field ?? tagValue(name, table.schema, nameOf);
+  };
   const time = nameOf(columns[0]!);
   return {
     rows: {
@@ -213,7 +206,7 @@ function storedInput(
       ),
       fixedTime: undefined,
     },
-    resolve: ({ name }) => values.get(name) ?? NULL,
+    resolve,
     where: withinPolicy(where, policy, table.schema),
   };
 }

@@ -2,6 +2,7 @@
 import {
   OVERFLOW_TAG,
   SqlType,
+  overflowLabels,
   stringText,
   ticksPerSecond,
   timeArithmetic,
@@ -18,7 +19,6 @@ import { RequestPatterns, type QueryMemory } from '@tdnode/query';
 import { printName } from '@tdnode/sql';
 import {
   firstColumnStrings,
-  overflowLabels,
   type DataService,
   type GeneratedSqlContext,
 } from '@tdnode/coordinator';
@@ -186,9 +186,7 @@ function labelsOfTable(metric: Metric, tags: readonly TagValue[]): Map<string, s
   const overflow = metric.hasOverflow
     ? labelText(tags[metric.labels.size] ?? null, OVERFLOW_TAG)
     : '';
-  if (overflow !== '')
-    for (const [name, text] of overflowLabels(overflow) ?? [[OVERFLOW_TAG.name, overflow]])
-      labels.set(name, text);
+  for (const [name, text] of overflowLabels(overflow)) labels.set(name, text);
   let at = 0;
   for (const [name, tag] of metric.labels) {
     const text = labelText(tags[at++] ?? null, tag);

@@ -7,6 +7,7 @@ import { dateParts } from './date-parts.ts';
 import { integerOperators } from './integers.ts';
 import { withJson } from './json-comparisons.ts';
 import { jsonFunctions } from './json.ts';
+import { labelValue } from './label-value.ts';
 import { mathematics } from './mathematics.ts';
 import { packingFunctions } from './packing.ts';
 import { checkedArithmetic } from './postgres/checked-arithmetic.ts';
@@ -51,6 +52,7 @@ export const allScalars: readonly ScalarFunction[] = [
   regexpMatches,
   ...comparisons.map(withJson),
   ...jsonFunctions,
+  labelValue,
   ...arithmeticOperators,
   ...integerOperators,
   ...packingFunctions,

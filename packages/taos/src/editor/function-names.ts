@@ -67,6 +67,7 @@ export const FUNCTION_NAMES: readonly string[] = [
   'increase_within',
   'interp',
   'irate',
+  'label_value',
   'lag',
   'last',
   'last_max',

@@ -19,17 +19,3 @@ export function withOverflow(labels: Labels, names: ReadonlySet<string>): Stored
     .map(([name, value]) => `${JSON.stringify(name)}:${JSON.stringify(value)}`);
   return { tags: labels.filter(([name]) => !names.has(name)), overflow: `{${members.join()}}` };
 }
-
-/** The labels in a value; undefined if SQL has set it to anything but an object of strings. */
-export function overflowLabels(text: string): Labels | undefined {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
-  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) return undefined;
-  const labels = Object.entries(parsed);
-  return labels.every(([, value]) => typeof value === 'string') ? labels : undefined;
-}
