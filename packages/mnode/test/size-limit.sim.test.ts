@@ -192,6 +192,27 @@ test.each([1, 2])('a rollup gets all old rows that are loaded into %i vgroups', 
   });
 });
 
+test('the rows of a dropped table reach the rollup after its return, before a cut takes them', async () => {
+  const site = await open('max_size 1MB vgroups 1');
+  const { cluster, run, start } = site;
+  await run('create tsma hourly on d.s function(sum(v)) interval(1h)');
+  await site.write(1);
+  await run(
+    `insert into d.late using d.s tags (-1) values (${start}, 5, '') (${start + HOUR}, 7, '')`,
+  );
+  await run('drop tables from d.s where g = -1');
+  await site.write(16);
+  await site.untilWithinLimit();
+  expect((await site.size()).keptFrom).toBeGreaterThan(start + 2 * HOUR);
+  await run('undo last');
+  await site.write(8);
+  await cluster.advanceUntil(5000, async () => {
+    await site.write(1);
+    expect(await run('select count(pad) from d.late')).toEqual([[0]]);
+  });
+  expect(await run('select sum(v) from d.late interval(1h)')).toEqual([[5], [7]]);
+});
+
 test('what is only kept for an undo or an undrop costs no rows', async () => {
   const site = await open('max_size 5MB');
   await site.write(32);

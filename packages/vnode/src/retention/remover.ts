@@ -8,9 +8,10 @@ import {
   type RemovalOrder,
   type SchemaExpiry,
 } from '@tdnode/contracts';
+import { MAX_TIME, MIN_TIME } from '@tdnode/query';
 import { PartitionSpan, type BackgroundSteps } from '@tdnode/tsdb';
 import type { RecentChanges } from '../feed/recent-changes.ts';
-import type { MetaSchema } from '../meta/meta.ts';
+import type { Meta, MetaSchema } from '../meta/meta.ts';
 import { OpenLoads } from './open-loads.ts';
 import { OwnOrders } from './own-orders.ts';
 import { forgetRemoved, planRemoval, type RemovalLimit, type RemovalPlan } from './plan-removal.ts';
@@ -164,7 +165,12 @@ export class Remover {
   #limitOfCut(schema: MetaSchema, cut: number, { holds }: RemovalOrder): RemovalLimit {
     const limit = { before: cut, overdueBefore: cut };
     if (this.#vnode.featureLevel < Level.measuredCuts) return limit;
-    return { ...limit, spared: this.openLoads.sparedBy(cut, schema, holds) };
+    const spared = this.openLoads.sparedBy(cut, schema, holds);
+    // No query computes the windows of a dropped table, so its last rows may be in no result yet.
+    if (holds.some(({ uid }) => uid === schema.uid))
+      for (const tid of droppedTidsOf(this.#vnode.meta, schema))
+        spared.set(tid, { from: MIN_TIME, to: MAX_TIME });
+    return { ...limit, spared };
   }
 
   /** Notes the newest write that a cut reaches, so that a pipe can tell whether it had sent those rows. */
@@ -268,4 +274,9 @@ function oldestBySchema(parts: readonly SurveyedPart[]): Map<number, number> {
   for (const { oldest } of parts)
     for (const [uid, time] of oldest) all.set(uid, Math.min(time, all.get(uid) ?? time));
   return all;
+}
+
+function droppedTidsOf({ marks, tables }: Meta, { number }: MetaSchema): Iterable<number> {
+  const tids = marks.hidden.values().map((uid) => tables.find(uid));
+  return tids.filter((tid) => tid !== 0 && tables.schema(tid) === number);
 }
