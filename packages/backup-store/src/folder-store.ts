@@ -57,7 +57,7 @@ export class FolderStore implements ObjectStore {
     range?: ByteRange,
   ): Promise<Uint8Array<ArrayBuffer> | undefined> {
     return attempt('read', key, async () => {
-      const handle = await openFile(path.join(this.#root, key)).catch(undefinedIfAbsent);
+      const handle = await this.#unlessAbsent(openFile(path.join(this.#root, key)));
       if (handle === undefined) return undefined;
       try {
         const { offset, length } = range ?? { offset: 0, length: (await handle.stat()).size };
@@ -77,13 +77,12 @@ export class FolderStore implements ObjectStore {
 
   list(prefix: string): Promise<StoredObject[]> {
     return attempt('list', prefix, async () => {
-      await fs.access(this.#root);
       const folder = path.join(this.#root, prefix);
-      const names = await fs.readdir(folder, { recursive: true }).catch(undefinedIfAbsent);
+      const names = await this.#unlessAbsent(fs.readdir(folder, { recursive: true }));
       const objects: StoredObject[] = [];
       for (const name of names ?? []) {
         const file = path.join(folder, name);
-        const stats = await fs.stat(file).catch(undefinedIfAbsent);
+        const stats = await this.#unlessAbsent(fs.stat(file));
         if (stats?.isFile() !== true) continue;
         if (!name.endsWith(UNFINISHED)) objects.push({ key: prefix + name, size: stats.size });
         else if (Date.now() - stats.mtimeMs > ABANDONED_MS) await fs.rm(file, { force: true });
@@ -100,10 +99,22 @@ export class FolderStore implements ObjectStore {
   /** Creates the folders below the root, syncing each directory entry. */
   async #makeFolder(folder: string): Promise<void> {
     if (folder === this.#root) return fs.access(folder);
-    if ((await fs.stat(folder).catch(undefinedIfAbsent)) !== undefined) return undefined;
+    if ((await this.#unlessAbsent(fs.stat(folder))) !== undefined) return undefined;
     await this.#makeFolder(path.dirname(folder));
-    await fs.mkdir(folder, { recursive: true });
+    // Not recursive, which would create the root again if it has just gone away.
+    await fs.mkdir(folder).catch(ignoreExisting);
     return syncFolder(path.dirname(folder));
+  }
+
+  /** Undefined for a file that is absent. Throws if the root is, or the target would seem to be empty. */
+  async #unlessAbsent<T>(call: Promise<T>): Promise<T | undefined> {
+    try {
+      return await call;
+    } catch (error) {
+      if (!isMissingFile(error)) throw error;
+      await fs.access(this.#root);
+      return undefined;
+    }
   }
 }
 
@@ -130,9 +141,9 @@ async function syncFolder(folder: string): Promise<void> {
   }
 }
 
-function undefinedIfAbsent(error: unknown): undefined {
-  if (isMissingFile(error)) return undefined;
-  throw error;
+/** Another write may have created the folder meanwhile. */
+function ignoreExisting(error: NodeJS.ErrnoException): void {
+  if (error.code !== 'EEXIST') throw error;
 }
 
 /** Reports a system error without its path, which would reveal the target. */
