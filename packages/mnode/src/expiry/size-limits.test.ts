@@ -1,5 +1,7 @@
 /** What may happen between the steps of a round, and during a grace period. The vnodes are fakes. */
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { Age } from '../shortage/kept-items.ts';
+import { Shortages } from '../shortage/shortages.ts';
 import { SampleCatalog } from '../testing/sample-catalog.ts';
 import { EXHAUSTED } from './size-limits.ts';
 
@@ -88,5 +90,52 @@ test('a wall clock that jumps ahead does not end the grace period', async () => 
   await harness.run(GRACE_SECONDS - 20);
   expect(cuts()).toEqual([]);
   await harness.run(40);
+  expect(cuts()).not.toEqual([]);
+});
+
+test('a grace period begins while the vgroups measure, and the limit is the same', async () => {
+  const { catalog, harness, ask, cuts } = await open(GRACE_SECONDS);
+  const measured = Promise.withResolvers();
+  ask.mockReturnValue(measured.promise);
+  await catalog.run('alter database d max_size 100MB');
+  await harness.run(GRACE_SECONDS + 20);
+  expect(ask).toHaveBeenCalledTimes(2);
+  await catalog.run('alter database d max_size 90MB', 'alter database d max_size 100MB');
+  measured.resolve(OLDEST);
+  await harness.run(2);
+  expect(cuts()).toEqual([]);
+});
+
+test('no cut is chosen while a vgroup cannot measure its size', async () => {
+  const { catalog, harness, ask, cuts } = await open(0);
+  ask.mockImplementation(async ({ vgId }) => (vgId === 2 ? OLDEST : undefined));
+  await catalog.run('alter database d max_size 50MB');
+  await harness.run(10);
+  expect(ask).toHaveBeenCalled();
+  expect(cuts()).toEqual([]);
+});
+
+test('a limit gets a grace period if a vgroup has not reported its size', async () => {
+  const { catalog, harness, cuts } = await open(GRACE_SECONDS);
+  const { loads } = harness.cluster;
+  loads.delete(3);
+  await harness.run(2);
+  await catalog.run('alter database d max_size 150MB');
+  loads.set(3, { space: { sizeBytes: SIZE_BYTES } });
+  await harness.run(GRACE_SECONDS - 20);
+  expect(cuts()).toEqual([]);
+  await harness.run(40);
+  expect(cuts()).not.toEqual([]);
+});
+
+test('a shortage ends the grace period only if giving up spare files is not enough', async () => {
+  const { catalog, harness, cuts } = await open(GRACE_SECONDS);
+  const horizon = vi.spyOn(Shortages.prototype, 'ofVgroup').mockReturnValue(Age.moved);
+  onTestFinished(() => horizon.mockRestore());
+  await catalog.run('alter database d max_size 100MB');
+  await harness.run(10);
+  expect(cuts()).toEqual([]);
+  horizon.mockReturnValue(Age.expired);
+  await harness.run(10);
   expect(cuts()).not.toEqual([]);
 });

@@ -33,12 +33,16 @@ function holdOf({ vnode, start }, changed = {}) {
   return { uid: METERS, from: start, offset: vnode.appliedVersion + 1, windowMs: HOUR, ...changed };
 }
 
-function order({ vnode, clock }, changed) {
+function send({ vnode, clock }, changed) {
   const { vgId, options } = vnode.config;
   const plain = { vgId, optionsHash: optionsHash(options), nowMs: clock.now(), graceMs: 0 };
   vnode.remover.order({ ...plain, holds: [], ...changed });
-  vnode.tick();
-  while (vnode.runSlice(-Infinity) === 'more');
+}
+
+function order(host, changed) {
+  send(host, changed);
+  host.vnode.tick();
+  while (host.vnode.runSlice(-Infinity) === 'more');
 }
 
 /** Orders a cut at one of the hours, after an offer that allows any. */
@@ -209,4 +213,46 @@ test('a pipe learns whether a cut has taken rows from after its offset', () => {
     expect(namesOf({ offset: 1, supertable: 't100' })).toEqual(['t100']);
     expect(namesOf({ offset: 1, sinceMs: host.clock.now() + 1 })).toEqual([]);
   });
+});
+
+test('a pipe learns of a cut that has taken the very next write after its offset', () => {
+  const host = withRows([A]);
+  host.insert({ uid: PLAIN, at: FIRST, v: 1 });
+  const offset = host.vnode.appliedVersion;
+  host.vnode.flush();
+  cut(host, 10);
+  const found = findCutSchemas(host.vnode, { sinceMs: 0, offset });
+  expect(found.map(({ name }) => name)).toContain('t300');
+});
+
+test.each([
+  ['an earlier cut', 20],
+  ['no cut', undefined],
+])('an order with %s replaces one that is being confirmed', (_name, hour) => {
+  const host = withRows();
+  const { remover } = host.vnode;
+  remover.sizeCuts.offer(ANY_BYTES);
+  send(host, { sizeCutMs: host.start + FIRST + 50 * HOUR });
+  expect(remover.runSlice(-Infinity)).toBe(true);
+  order(host, { sizeCutMs: hour && host.start + FIRST + hour * HOUR });
+  expect(host.times(A)).toEqual(hours(hour ?? 0, 100));
+});
+
+test.each([
+  [20, 40],
+  [40, 20],
+])('of two queries at the hours %i and %i, the slower one holds the cut', (...reached) => {
+  const host = withRows();
+  const holds = reached.map((hour) => holdOf(host, { from: host.start + FIRST + hour * HOUR }));
+  cut(host, 50, holds);
+  expect(host.times(A)).toEqual(hours(20, 100));
+});
+
+test('a table that is loading keeps the longest window of its queries', () => {
+  const host = withRows();
+  const late = FIRST + 20.5 * HOUR;
+  host.insert({ uid: A, at: late, v: 1 });
+  host.vnode.flush();
+  cut(host, 50, [holdOf(host), holdOf(host, { windowMs: 3 * HOUR })]);
+  expect(host.times(A)).toEqual([...hours(18, 21), late, ...hours(21, 24), ...hours(50, 100)]);
 });
