@@ -7,7 +7,7 @@
 // Each scenario becomes <commit>/<scenario>.tar.br beside this file. An archive holds the data folders (dnode1, dnode2, ...)
 // or a dump, and expected.json: the dnodes' ports, and queries with the rows that the release returned.
 // The scenario `features` needs 0.2.0 or later, `transfers` 0.3.0 and `corrections` 0.4.0; the last two also need mosquitto.
-// Their archives also hold a backup target. `undos` needs 0.5.0, and `customers` 0.6.0.
+// Their archives also hold a backup target. `undos` needs 0.5.0, `customers` 0.6.0, and `limits` 0.7.0.
 // Generating needs 212 ports on loopback from PORT or 9030; the test runs on any ports.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,6 +19,7 @@ import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { TaosdProcess, configText } from '@tdnode/launch';
 import { HttpStream } from '../../../http/test/http-stream.ts';
+import { ProtocolClient } from '../../../protocols/test/protocol-client.ts';
 import { TmqClient } from '../../../websocket/test/tmq-client.ts';
 import {
   BACKUP_KEY,
@@ -28,6 +29,8 @@ import {
   DATABASES,
   FEATURE_QUERIES,
   FEATURE_SETTINGS,
+  LABELS,
+  LIMIT_QUERIES,
   QUERIES,
   SETTINGS,
   TRANSFER_QUERIES,
@@ -37,7 +40,9 @@ import {
   customerRowOf,
   customerStatementsOf,
   featureStatementsOf,
+  limitStatementsOf,
   pendingStatementsOf,
+  seriesOf,
   statementsOf,
   transferStatementsOf,
   undoStatementsOf,
@@ -70,6 +75,7 @@ const SCENARIOS = {
   },
   undos: { count: 1, signal: 'SIGKILL', write: generateUndos },
   customers: { count: 1, signal: 'SIGKILL', write: generateCustomers },
+  limits: { count: 1, signal: 'SIGKILL', write: generateLimits },
 };
 
 const [build, release, ...chosen] = process.argv.slice(2);
@@ -435,6 +441,48 @@ async function generateCustomers(name, root, [dnode]) {
     await untilExtracted(dnode, `extracted${round}`);
   }
   const answers = await record(dnode, CUSTOMER_QUERIES);
+  await dnode.stop(SCENARIOS[name].signal);
+  archive(name, root, [dnode.name], { ports: [dnode.port], answers, time: Date.now() });
+}
+
+/** Waits until `max_size` has removed rows, and the rest fits. */
+async function untilCut(dnode, db) {
+  await until(`${db} is cut`, async () => {
+    const sizes = JSON.parse(await dnode.rows('show sizes'));
+    const [, bytes, maxSize, keptFrom] = sizes.find(([name]) => name === db);
+    return keptFrom !== null && bytes <= maxSize;
+  });
+}
+
+/**
+ * Drops the series `a` and `b`, which their sender then creates again. The undo for `a` merges its
+ * successor, and that for `b` is left to the test.
+ */
+async function leaveSuccessors(dnode, db) {
+  const send = async (...values) => {
+    const series = seriesOf(LABELS, ...values);
+    const { status, text } = await new ProtocolClient(dnode).remoteWrite(db, 1, ...series);
+    if (status !== 204) throw new Error(`remote write to ${db}: ${text}`);
+  };
+  await send(1, 2);
+  for (const pod of ['b', 'a'])
+    await dnode.rows(`drop tables from ${db}.restarts where pod = '${pod}'`, '?dialect=3');
+  await send(2, 3);
+  const { head, data } = JSON.parse(await dnode.send('show dropped'));
+  const drop = data.find((row) => String(row).includes(`${db}.restarts where pod = 'a'`));
+  await dnode.rows(`undo ${drop[head.indexOf('id')]}`);
+}
+
+/** The rounds are stored as in `generateFeatures`. */
+async function generateLimits(name, root, [dnode]) {
+  for (const round of [0, 1]) {
+    await dnode.stop('SIGTERM');
+    await dnode.start();
+    for (const statement of limitStatementsOf(round)) await dnode.rows(statement, '?dialect=3');
+    await untilCut(dnode, `sized${round}`);
+    await leaveSuccessors(dnode, `metrics${round}`);
+  }
+  const answers = await record(dnode, LIMIT_QUERIES);
   await dnode.stop(SCENARIOS[name].signal);
   archive(name, root, [dnode.name], { ports: [dnode.port], answers, time: Date.now() });
 }

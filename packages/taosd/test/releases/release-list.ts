@@ -1,5 +1,6 @@
 /** The releases from which an upgrade rolls. The newest is first, and is the only one without `isFull`. */
 export const RELEASES = [
+  { version: '0.7.0', commit: '77dcb2842', level: 40 },
   { version: '0.6.0', commit: '23370ccc', level: 39 },
   { version: '0.5.0', commit: 'd958229f', level: 38 },
   { version: '0.4.0', commit: '67a186d2', level: 37 },

@@ -242,11 +242,13 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
   },
 );
 
-test(
-  'kills during the first paged checkpoints lose no table of the last release, dropped or not',
+/** The checkpoints of this release are converted to pages. Later ones have them already. */
+const LAST_UNPAGED = RELEASES.find(({ level }) => level < Level.pagedCheckpoints)!;
+
+test.for(isFull ? [RELEASES[0]!, LAST_UNPAGED] : RELEASES.slice(0, 1))(
+  'kills during the first checkpoints lose no table of $version, dropped or not',
   { timeout: 900_000 },
-  async (context) => {
-    const { commit } = RELEASES[0]!;
+  async ({ commit }, context) => {
     skipUnless(context, hasCommit(commit), `needs git, and commit ${commit} in the history`);
     await upgradeWithKills(await buildRelease(commit));
   },

@@ -29,10 +29,12 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { HttpStream } from '../../../http/test/http-stream.ts';
+import { ProtocolClient } from '../../../protocols/test/protocol-client.ts';
 import { runTool } from '../run-tool.ts';
 import { TmqClient } from '../../../websocket/test/tmq-client.ts';
 import { hasMosquitto, newMosquitto, type Mosquitto } from '../transfers/mosquitto.ts';
 import { RELEASES } from './release-list.ts';
+import { LABELS, LONG_LABEL, PAGED_PREFIX, seriesOf, sizedRowOf } from './workload.mjs';
 
 const FIXTURES = import.meta.dirname;
 /** A killed dnode has both files and a WAL to replay. */
@@ -57,7 +59,7 @@ interface Fixture {
   readonly ports: readonly number[];
   /** The rows of each query, as JSON text. */
   readonly answers: Readonly<Record<string, string>>;
-  /** For `features` and `undos`: when it was written, and the tokens of each round. `customers` has only the time. */
+  /** For `features` and `undos`: when it was written, and the tokens of each round. `customers` and `limits` have only the time. */
   readonly time: number;
   readonly resumeTokens: readonly string[];
   readonly accessTokens: readonly string[];
@@ -588,5 +590,81 @@ describe.each(releasesWith('customers'))('release %s', (release) => {
       await undoOnly(dnode, `delete from extracted${round}.wide`);
       expect(await sql(dnode, `select sum(c99) from extracted${round}.wide`)).toEqual([[25_000]]);
     }
+  });
+});
+
+/** The tables in the release's pages are found, and those that it dropped come back. */
+async function expectPages(dnode: Taosd): Promise<void> {
+  for (const round of [0, 1]) await sql(dnode, `undrop table paged.${PAGED_PREFIX}${round}`);
+  await sql(dnode, `insert into paged.${PAGED_PREFIX}4000 values (now, 20)`);
+  expect(await valuesOf(dnode, 'paged.m')).toEqual([0, 1, 10, 11, 20]);
+}
+
+/** The release's cut is still known, and new rows make the limit cut again. */
+async function expectLimit(dnode: Taosd, db: string): Promise<void> {
+  const sizeOf = async (): Promise<Record<string, unknown>> =>
+    (await objectsOf(dnode, 'show sizes')).find(({ database }) => database === db)!;
+  const before = await valuesOf(dnode, `${db}.t`);
+  expect(before[0]).toBeGreaterThan(0);
+  const { kept_from: keptFrom } = await sizeOf();
+  expect(keptFrom).not.toBeNull();
+
+  const added = Array.from({ length: 300 }, (_, i) => Number(before.at(-1)) + 1 + i);
+  await sql(dnode, `insert into ${db}.t values ${added.map(sizedRowOf).join('')}`);
+  await sql(dnode, `flush database ${db}`);
+  await until(async () => {
+    const size = await sizeOf();
+    expect(size['kept_from']).not.toEqual(keptFrom);
+    expect(size['bytes']).toBeLessThanOrEqual(Number(size['max_size']));
+  });
+  const after = await valuesOf(dnode, `${db}.t`);
+  expect(after).toEqual([...before, ...added].slice(-after.length));
+  expect(after.length).toBeGreaterThan(before.length * 0.8);
+}
+
+/**
+ * The release has merged the successor of the series `a`, and this build merges that of `b`. Each
+ * series then has one table, which its sender and its long labels still find.
+ */
+async function expectSeries(dnode: Taosd, db: string): Promise<void> {
+  const client = new ProtocolClient(dnode);
+  const read = (name: string, value: string): Promise<unknown> =>
+    client.remoteRead(db, [name, '=', value]);
+  const [merged, dropped] = LABELS;
+  expect(await read(LONG_LABEL, 'File')).toEqual([{ labels: merged, values: [1, 2, 3] }]);
+  expect(await read('query', dropped.query)).toEqual([{ labels: dropped, values: [2, 3] }]);
+
+  await undoOnly(dnode, `drop tables from ${db}.restarts`);
+  expect((await client.remoteWrite(db, 1, ...seriesOf(LABELS, 4))).status).toBe(204);
+  for (const labels of LABELS)
+    expect(await read('pod', labels.pod)).toEqual([{ labels, values: [1, 2, 3, 4] }]);
+  expect(await sql(dnode, `show ${db}.tables`)).toHaveLength(LABELS.length);
+
+  await client.influx(db, `drop series from restarts where "${LONG_LABEL}" != 'File'`);
+  expect(await sql(dnode, `select distinct pod from ${db}.restarts`)).toEqual([['a']]);
+}
+
+describe.each(releasesWith('limits'))('release %s', (release) => {
+  test('its size limits, paged checkpoint, sorted strings, long labels and successors work', async () => {
+    const fixture = unpack(release, 'limits');
+    expect(formatsOf(fixture, '.seg', SEGMENT_FORMAT_OFFSET)).toContain(4);
+    expect(formatsOf(fixture, 'mnode/checkpoint')).toEqual([2]);
+    expect(readdirSync(path.join(fixture.folder, 'dnode1/mnode')).join()).toMatch(/pages-\d/u);
+    const cluster = newCluster();
+    await install(fixture, cluster);
+    const dnode = cluster.first;
+    await startAt(dnode, fixture.time);
+    await expectRecorded(dnode, fixture);
+
+    // This build writes the files and the checkpoint again, and reads them back.
+    for (const db of ['sorted0', 'sorted1', 'sized0', 'sized1'])
+      await sql(dnode, `compact database ${db}`);
+    await dnode.stop();
+    await startAt(dnode, fixture.time);
+    await expectRecorded(dnode, fixture);
+
+    await expectPages(dnode);
+    await Promise.all([0, 1].map((round) => expectLimit(dnode, `sized${round}`)));
+    for (const round of [0, 1]) await expectSeries(dnode, `metrics${round}`);
   });
 });

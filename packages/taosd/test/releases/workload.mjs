@@ -453,3 +453,85 @@ export const CUSTOMER_QUERIES = [
   ]),
   'show user privileges',
 ];
+
+/** A label whose name is too long for a tag. */
+export const LONG_LABEL = `annotation_${'x'.repeat(60)}`;
+
+/** Names of this length fill a file of pages with few tables, and compress well. */
+export const PAGED_PREFIX = 'p'.repeat(180);
+/** A checkpoint has files of pages only if they take 1 MiB together. */
+const PAGED_TABLES = 5200;
+const TABLES_PER_STATEMENT = 1300;
+
+/** Round 0 fills a file of pages, and round 1 changes those pages only in the WAL. */
+function* pagedStatements(round) {
+  if (round === 0) {
+    yield 'create database paged keep 36500 cache 1 blocks 3 vgroups 1';
+    yield 'create table paged.m (ts timestamp, v int) tags (g int)';
+    const tables = range(PAGED_TABLES).map(
+      (i) => `paged.${PAGED_PREFIX}${i} using paged.m tags (0)`,
+    );
+    for (let from = 0; from < PAGED_TABLES; from += TABLES_PER_STATEMENT)
+      yield `create table ${tables.slice(from, from + TABLES_PER_STATEMENT).join(' ')}`;
+  }
+  yield `insert into paged.${PAGED_PREFIX}${round} values (${START_MS}, ${round})`;
+  yield `drop table paged.${PAGED_PREFIX}${round}`;
+  yield `insert into paged.t${round} using paged.m tags (1) values (${START_MS}, ${round + 10})`;
+}
+
+/** A row of about 1 kB. It repeats a character, which keeps the fixture small. */
+export const sizedRowOf = (v) => `(${START_MS + v * 1000}, ${v}, '${String(v).padEnd(1000, '.')}')`;
+
+/** Without compression, these rows take one and a half times the limit. */
+function* sizedStatements(db) {
+  yield `create database ${db} keep 36500 cache 1 blocks 3 vgroups 1 comp 0 max_size 1MB`;
+  yield `create table ${db}.t (ts timestamp, v int, note varchar(1000))`;
+  for (const part of range(15)) {
+    const rows = range(100).map((i) => sizedRowOf(part * 100 + i));
+    yield `insert into ${db}.t values ${rows.join('')}`;
+  }
+  yield `flush database ${db}`;
+}
+
+/** Strings with shared beginnings, which segment format 4 sorts. */
+function* sortedStatements(db) {
+  const path = (i) => (i % 10 === 0 ? 'null' : `'/plant/hall/é${(i * 7) % 50}'`);
+  const rows = range(500).map((i) => `(${START_MS + i}, ${path(i)}, ${path(i + 1)})`);
+  yield `create database ${db} keep 36500 cache 1 blocks 3 vgroups 1`;
+  yield `create table ${db}.t (ts timestamp, path varchar(24), name nchar(24))`;
+  yield `insert into ${db}.t values ${rows.join('')}`;
+  yield `flush database ${db}`;
+}
+
+/** The statements of round 0 or 1 for what is stored since 0.7.0, in dialect 3. */
+export function* limitStatementsOf(round) {
+  yield* pagedStatements(round);
+  yield* sizedStatements(`sized${round}`);
+  yield* sortedStatements(`sorted${round}`);
+  yield `create database metrics${round} keep 36500 cache 1 blocks 3 vgroups 1`;
+}
+
+/** The labels of the series that remote write sends. Only the last one's all fit tags. */
+export const LABELS = [
+  { __name__: 'restarts', pod: 'a', [LONG_LABEL]: 'File' },
+  { __name__: 'restarts', pod: 'b', query: 'q'.repeat(4001) },
+  { __name__: 'restarts', pod: 'c', query: 'short' },
+];
+
+/** Those series for remote write, each with a sample at every one of these numbers, which is also its value. */
+export const seriesOf = (labels, ...values) =>
+  labels.map((one) => ({ labels: one, samples: values.map((v) => [v, START_MS + v]) }));
+
+/** Queries on those objects whose results do not depend on the time. */
+export const LIMIT_QUERIES = [
+  ...[0, 1].flatMap((round) => [
+    `select count(*), min(v), max(v), sum(length(note)) from sized${round}.t`,
+    `show create database sized${round}`,
+    `select path, count(*), min(name) from sorted${round}.t group by path order by path`,
+    `select count(*) from sorted${round}.t where path like '%é1%' and name > '/plant/hall/é2'`,
+    `select tbname, * from metrics${round}.restarts order by pod, ts`,
+  ]),
+  'select count(tbname) from paged.m',
+  "select count(*) from information_schema.ins_tables where db_name = 'paged'",
+  'select tbname, v from paged.m order by v',
+];
