@@ -1,6 +1,6 @@
 /** What happens to a successor while an undo merges it, or between an interrupted undo and the next. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import { Dice, isFull, pause } from '@tdnode/testkit';
+import { Dice, isFull } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { CREATE, open, put } from './successor-site.ts';
 
@@ -164,13 +164,13 @@ test.each([
   'delete from a where kw = 40',
   'update a set kw = null where ts = 4',
 ])('%s waits for the seal, and then changes the merged table', async (text) => {
-  const { root, undo, undoWith, values } = await openOverlap();
+  const { cluster, root, undo, undoWith, values } = await openOverlap();
   let changing: Promise<unknown> | undefined;
   await undoWith(
     (real) => ({
       async replaceSuccessors(request) {
         changing = root.ask(text);
-        await pause(500);
+        await cluster.advance(500);
         return real.replaceSuccessors(request);
       },
     }),

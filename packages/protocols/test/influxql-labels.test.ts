@@ -126,3 +126,13 @@ test('label_value reads only an object of strings', async () => {
     ['1', 'é', null, null, null, null, null],
   ]);
 });
+
+test('label_value is not stored while a dnode may lack it', async () => {
+  const dnode = await startDnode({ sqlDialect: 3, maxFeatureLevel: 40 });
+  await new ProtocolClient(dnode).sql(
+    'create database d',
+    'create table d.t (ts timestamp, s varchar(20))',
+  );
+  const { desc } = await dnode.sql("create view d.v as select label_value(s, 'a') as a from d.t");
+  expect(desc).toContain('the cluster is not upgraded yet');
+});

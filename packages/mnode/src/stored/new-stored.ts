@@ -46,8 +46,10 @@ function checkSelects(context: Context, statement: CreateStored): void {
       requireLevel(context, Level.lateralJoins, 'a stored lateral join');
     if (expressionsOf(branch).some((one) => someExpression(one, hasBucketOptions)))
       requireLevel(context, Level.namedArguments, 'a stored call with named arguments');
-    if (expressionsOf(branch).some((one) => someExpression(one, isHistogramQuantile)))
+    if (expressionsOf(branch).some((one) => someExpression(one, isCallOf('histogram_quantile'))))
       requireLevel(context, Level.bucketQuantiles, 'a stored histogram_quantile');
+    if (expressionsOf(branch).some((one) => someExpression(one, isCallOf('label_value'))))
+      requireLevel(context, Level.labelValues, 'a stored label_value');
     if (branch.pivot === undefined) continue;
     requireLevel(context, Level.pivot, 'a stored pivot');
     if (branch.pivot.lists.some((list) => list.query !== undefined))
@@ -62,8 +64,8 @@ function isFilteredLastRow(part: Expression): boolean {
   return part.kind === 'call' && part.name === 'last_row' && part.filter !== undefined;
 }
 
-function isHistogramQuantile(part: Expression): boolean {
-  return part.kind === 'call' && part.name === 'histogram_quantile';
+function isCallOf(name: string): (part: Expression) => boolean {
+  return (part) => part.kind === 'call' && part.name === name;
 }
 
 /**
