@@ -159,6 +159,18 @@ test('a database that is undropped after its grace period would have ended gets 
   expect(await site.expectCut()).toBe(site.rows);
 });
 
+test('a limit that is set right after a load waits too', async () => {
+  const { cluster, run, start, write } = await open('');
+  await write(1);
+  const pad = 'x'.repeat(PAD_BYTES);
+  const values = Array.from({ length: 400 }, (_, i) => `(${start - 1 - i}, 1, '${pad}')`);
+  await run(`insert into d.t0 values ${values.join('')}`);
+  const { warning } = await cluster.first.sql('alter database d max_size 600KB');
+  expect(warning).toContain('removes its oldest rows in 300 s');
+  await cluster.advance(60_000);
+  expect(await run(`select count(pad) from d.t0 where ts < ${start}`)).toEqual([[400]]);
+});
+
 test("a limit that would only shorten a topic's changes warns too", async () => {
   const site = await open('');
   await site.run('create topic rows as select * from d.s');

@@ -36,6 +36,7 @@ import {
   type Service,
 } from '../service.ts';
 import { f64Array, tagValue, u32Array, vgId } from '../values.ts';
+import { vnodeSpace } from './disk-space.ts';
 import { diskUsage } from './disk-usage.ts';
 import { feedFrame, feedRead } from './feed-read.ts';
 import { MAX_CUT_SCHEMAS, cutSchema, cutSearch, oldestRows } from './oldest-rows.ts';
@@ -251,6 +252,14 @@ export const vnodeCalls = service('vnode', {
     request: struct({ vgId, ...cutSearch }),
     response: list(cutSchema, MAX_CUT_SCHEMAS),
     isIdempotent: true,
+  }),
+  /** The leader's bytes as they are now, whereas its last status report may be seconds old. */
+  space: call({
+    since: Level.measuredCuts,
+    request: struct({ vgId }),
+    response: vnodeSpace,
+    isIdempotent: true,
+    deadlineMs: 5000,
   }),
   /** The tid of each table; 0 if the vnode has no such table. */
   tids: call({

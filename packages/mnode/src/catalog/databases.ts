@@ -19,6 +19,7 @@ import {
 import { vnodeConfig } from '../cluster/cluster-context.ts';
 import { holdersOf, maxReplicas } from '../cluster/view.ts';
 import { commit, requireLevel, stateOf, type Context } from '../context.ts';
+import { currentSpaces } from '../expiry/database-size.ts';
 import { limitChangeOf } from '../expiry/size-grace.ts';
 import { expiryChange } from '../expiry/expiry-option.ts';
 import type { DbState } from '../sdb/db-state.ts';
@@ -81,11 +82,14 @@ export async function alterDatabase(
     { configured: context.config.dbDefaults, dialect },
     storedOptions(context, statement),
   );
+  const setsLimit = statement.options.some((option) => option.name === 'max_size');
+  const spaces = setsLimit ? await currentSpaces(context, dbByName(context, name)) : undefined;
   const db = dbByName(context, name);
   const options = change(db.options, maxReplicas(context.cluster));
   const { records, feed } = retentionChange(name, db.feed, statement.options);
   const expiry = expiryChange(context, statement, options.keep[2]);
-  const { sizeCut: cut, warning } = limitChangeOf(context, db, { ...db, options, feed });
+  const { sizeCut: cut, warning } =
+    spaces === undefined ? {} : limitChangeOf(context, db, { ...db, options, feed }, spaces);
   const grace = cut === undefined ? [] : [{ kind: 'setSizeCut', db: name, cut } as const];
   const after = { ...db, options, feed, sizeCut: cut ?? db.sizeCut };
   const commands = db.vgroups.map(({ vgId, replicas }) => ({

@@ -6,12 +6,11 @@ import { exactSize, roundedSize } from '@tdnode/common';
 import type { SizeCut } from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
 import { vnodeConfig } from '../cluster/cluster-context.ts';
-import { leaderOf } from '../cluster/view.ts';
 import { commit, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { feedKeepOf } from '../sdb/feed-state.ts';
 import { NO_CUT, isInGrace, sizeShareOf } from '../sdb/size-limit.ts';
-import { sizeOf } from './database-size.ts';
+import { sizeOf, type SpaceOf } from './database-size.ts';
 
 /** Long enough to read the warning, and to correct a wrong unit. */
 const GRACE_MS = 5 * 60_000;
@@ -42,11 +41,16 @@ export interface LimitChange {
 }
 
 /** `after` is the database with the options and the feed that `alter database` gives it. */
-export function limitChangeOf(context: Context, db: DbState, after: DbState): LimitChange {
+export function limitChangeOf(
+  context: Context,
+  db: DbState,
+  after: DbState,
+  spaceOf: SpaceOf,
+): LimitChange {
   const { maxSize } = after.options;
   if (maxSize === db.options.maxSize) return {};
-  const loss = maxSize === undefined ? undefined : lossOf(context, db, after, maxSize);
-  const isUnknown = maxSize !== undefined && sizeOf(context, db).unknownVgIds.length > 0;
+  const loss = maxSize === undefined ? undefined : lossOf(context, db, after, spaceOf);
+  const isUnknown = maxSize !== undefined && sizeOf(context, db, spaceOf).unknownVgIds.length > 0;
   if (loss === undefined && !isUnknown)
     return db.sizeCut === undefined ? {} : { sizeCut: { ...db.sizeCut, graceUntilMs: 0 } };
   const sizeCut = withNewGrace(context, db.sizeCut);
@@ -62,9 +66,10 @@ function lossOf(
   context: Context,
   db: DbState,
   after: DbState,
-  maxSize: number,
+  spaceOf: SpaceOf,
 ): string | undefined {
-  const { bytes } = sizeOf(context, db);
+  const maxSize = after.options.maxSize!;
+  const { bytes } = sizeOf(context, db, spaceOf);
   const limit = `max_size ${exactSize(maxSize)}`;
   if (bytes > maxSize)
     return `database ${db.name} takes ${roundedSize(bytes)}, so ${limit} removes its oldest rows`;
@@ -73,7 +78,7 @@ function lossOf(
   const formerBytes = vnodeConfig(context, db, 0, []).feedKeep!.bytes;
   const feedBytes = feedKeepOf(after.feed, context.config.feedKeep, sizeShareOf(after))!.bytes;
   const hasMore = db.vgroups.some((vgroup) => {
-    const { wal = 0, retainedWal = 0 } = leaderOf(context.cluster, vgroup)?.report.space ?? {};
+    const { wal = 0, retainedWal = 0 } = spaceOf(vgroup) ?? {};
     return wal + retainedWal > feedBytes;
   });
   if (feedBytes >= formerBytes || !hasMore) return undefined;

@@ -225,6 +225,10 @@ export class FakeVnodes implements VnodeService {
     return [];
   }
 
+  async space(): Promise<never> {
+    throw new TaosError(ErrorCode.APP_NOT_READY);
+  }
+
   async expiredTables(): Promise<Float64Array> {
     return new Float64Array(0);
   }

@@ -2,7 +2,6 @@
  * Sets a new database's `max_size` after its rows. A limit that is set on a larger database warns and
  * waits five minutes, whereas one that the rows outgrow removes the oldest at once.
  */
-import { setTimeout as pause } from 'node:timers/promises';
 import type { SqlClient } from '@tdnode/client';
 import { printName } from '@tdnode/sql';
 import { clusterCatalog } from '../catalog/catalog-reader.ts';
@@ -13,8 +12,6 @@ import { PENDING_LIMIT, type SchemaScript } from '../target/schema-script.ts';
 
 /** Stands for no limit, since a database whose `keep` is below its `days` must have one. */
 const UNREACHABLE_LIMIT = '900TB';
-/** One report may be on its way with an earlier size, and the next has the present one. */
-const REPORTS_AWAITED = 2;
 
 /** What both steps need of a restore. */
 export interface LimitsRestore {
@@ -47,20 +44,12 @@ export async function restoreLimits({ client, script, output }: LimitsRestore): 
   if (due.size === 0) return;
   // Rows take more space in the WAL than in files.
   for (const name of due.keys()) await client.execute(`flush database ${name}`);
-  await untilSizesAreReported(client);
   for (const [name, limit] of due) {
     // The warning's remedy is the former limit. A user who follows it must not leave the limit pending.
     await client.execute(`alter database ${name} max_size ${UNREACHABLE_LIMIT}`);
     const { warning } = await client.execute(`alter database ${name} max_size ${limit}`);
     if (warning !== undefined) output.warn(warning);
   }
-}
-
-/** The mnode gives the grace period only to a database that it knows to be too large. */
-async function untilSizesAreReported(client: SqlClient): Promise<void> {
-  const variables = await clusterCatalog(client).rows('show variables');
-  const interval = variables.find(({ name }) => name === 'statusInterval')!;
-  await pause(REPORTS_AWAITED * Number(interval['value']) * 1000);
 }
 
 async function limitOf(client: SqlClient, db: string): Promise<string | undefined> {

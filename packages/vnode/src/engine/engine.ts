@@ -72,6 +72,7 @@ import { findUnlistedTags, readTagValues } from '../tag-values.ts';
 type RetentionCall =
   | 'oldestRows'
   | 'cutSchemas'
+  | 'space'
   | 'expiredTables'
   | 'removeExpired'
   | 'removedBefore';
@@ -338,6 +339,7 @@ export class Engine {
       },
       cutSchemas: (search) =>
         this.#withLease(search.vgId, (vnode) => findCutSchemas(vnode, search)),
+      space: ({ vgId }) => this.#withLease(vgId, ({ space }) => space),
       expiredTables: (request) =>
         this.#withLease(request.vgId, (vnode) => expiredTables(vnode, request)),
       removeExpired: (order) =>
