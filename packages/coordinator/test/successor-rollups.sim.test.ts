@@ -19,6 +19,7 @@ async function openRollups() {
   const site = await open({ settings: { dropGrace: GRACE_SECONDS } });
   const { root, cluster, dnode } = site;
   const settle = async () => {
+    await root.run('flush database d');
     for (let sweep = 0; sweep < SWEEPS; sweep++) await cluster.advance(SWEEP_MS);
   };
   const today = Math.floor(dnode.clock.now() / DAY) * DAY;
@@ -64,7 +65,10 @@ async function openFinalPair() {
     [at(2), 400],
   ]);
   await settle();
+  // Rows that were only hidden would show under a longer keep.
+  await root.run('alter stable m keep 100');
   expect(await root.run("select kw from m where meter = 'a'")).toEqual([[400]]);
+  await root.run('alter stable m keep 10');
   return { ...site, undo };
 }
 
@@ -148,6 +152,7 @@ test('states stay final in a vgroup that has removed nothing itself', async () =
   expect(await vgroupOf('a')).not.toBe(earlier);
   await settle();
   expect(await root.ask(undo)).toMatchObject({ error: '', warning: '' });
+  expect(await sums('1h')).toEqual([10, 1, 400]);
   await settle();
   expect([await sums('1h'), await tables()]).toEqual([[10, 1, 400], ['a']]);
 });
