@@ -198,6 +198,21 @@ test('an undrop after an interrupted undo gives each row to one table', async ()
   expect([await values('b'), await values('a')]).toEqual([[1], [20, 3, 40]]);
 });
 
+test('a late row that arrives before the seal needs no second attempt', async () => {
+  const { root, undo, undoWith, values } = await openOverlap();
+  let seals = 0;
+  await undoWith(
+    (real) => ({
+      async sealSuccessors(request) {
+        if (seals++ === 0) await root.run(put('(0, 0, null)'));
+        return real.sealSuccessors(request);
+      },
+    }),
+    undo,
+  );
+  expect([seals, await values()]).toEqual([1, [0, 1, 20, 3, 40]]);
+});
+
 test.each(['clearCopies', 'sealSuccessors', 'replaceSuccessors'])(
   'an undo that waits at %s cannot finish once a later one has emptied its copies',
   async (call) => {
@@ -217,8 +232,12 @@ test.each(['clearCopies', 'sealSuccessors', 'replaceSuccessors'])(
       }),
       undo,
     );
-    // Either it gives up, or it begins a new attempt.
-    await first.catch(() => root.run(undo));
+    // A refused commit makes it begin a new attempt. At any earlier step it gives up.
+    if (call !== 'replaceSuccessors') {
+      const detail = expect.stringContaining('has taken over');
+      await expect(first).rejects.toMatchObject({ detail });
+      await root.run(undo);
+    } else await first;
     expect(await values()).toEqual([1, 20, 3, 40]);
     expect(await root.run('show tables')).toHaveLength(1);
   },

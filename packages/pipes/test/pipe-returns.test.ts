@@ -127,6 +127,25 @@ test.each(MERGES.map((merge, at) => ({ ...merge, db: `merged${at}` })))(
   },
 );
 
+test('a row that is deleted during a merge does not reach the target with its copy', async () => {
+  const { here, settles, column, end } = await begin('taken_back', 'with deletes');
+  const successor = `t_${'0'.repeat(32)}`;
+  await here(
+    'drop tables from m where site = 1',
+    `insert into ${successor} using m tags (1) values (${T + 2}, 3, 0) (${T + 3}, 4, 0)`,
+  );
+  const { feed } = plant.core.coordinatorOptions.mnode;
+  const { sealSuccessors } = feed;
+  vi.spyOn(feed, 'sealSuccessors').mockImplementationOnce(async (request) => {
+    await here(`delete from ${successor} where ts = ${T + 2}`);
+    return sealSuccessors(request);
+  });
+  await here('undo last');
+  await settles('equal');
+  expect(await column(`v from m where ts >= ${T} order by v`)).toEqual([1, 2, 4]);
+  await end();
+});
+
 test('tables that were dropped together are copied together, and namesakes in turn', async () => {
   const { paused, settles, column, end } = await begin('batched', '', { options: 'update 1' });
   const put = (name: string, v: number): string =>
