@@ -74,12 +74,14 @@ export function increase(window: Window, all: readonly Row[]): number {
 }
 
 export function twa(window: Window, all: readonly Row[]): number {
+  // Times count from the window's start, since a double cannot hold the microseconds of a date in ms.
+  const shifted = (row: Row): Row => ({ ...row, ts: row.ts - window.from });
   const { before, after } = neighboursOf(window, all);
-  const points = [...window.rows];
-  if (before !== undefined) points.unshift(between(before, points[0]!, window.from));
+  const points = window.rows.map(shifted);
+  if (before !== undefined) points.unshift(between(shifted(before), points[0]!, 0));
   // An interval ends one tick before the next.
-  const end = window.to + 1 - (window.tickMs ?? 1);
-  if (after !== undefined) points.push(between(points.at(-1)!, after, end));
+  const end = window.to - window.from + 1 - (window.tickMs ?? 1);
+  if (after !== undefined) points.push(between(points.at(-1)!, shifted(after), end));
   const length = points.at(-1)!.ts - points[0]!.ts;
   const area = sumOfSteps(points, (a, b) => ((a.v + b.v) / 2) * (b.ts - a.ts));
   return length === 0 ? points[0]!.v : area / length;

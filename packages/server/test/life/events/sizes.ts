@@ -116,8 +116,8 @@ async function sendBacklog(world: World, limit: number, dice: Dice): Promise<voi
 async function overfill(world: World, dice: Dice): Promise<void> {
   const { live, now } = world.reference;
   const from = writtenFrom(world);
-  // A cut within today would leave no day to write.
-  if (from >= now - (now % DAY)) return;
+  // A cut within today would leave no day to write. A sliding window that is still open holds yesterday.
+  if (from >= now - (now % DAY) - DAY) return;
   // Follows the rule `failedWindowsWait`: such a window keeps its rows from the cut.
   if (rowsOf(live).some(({ v }) => v >= HUGE)) return;
   const before = await weightOf(world);
