@@ -1,13 +1,14 @@
 /** The database option `max_size`, under a sender that never stops. */
 import { seededRandom } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
-import { startCluster } from '@tdnode/testcluster';
+import { startCluster, waitForLog } from '@tdnode/testcluster';
 import { expectEqualReplicas, isFull, objectsOf, sql } from '@tdnode/testkit';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
 const HOUR = 3_600_000;
+const DAY = 24 * HOUR;
 const TABLES = 4;
 const PAD_BYTES = 2048;
 /** Without compression, a round stores about 128 KiB. */
@@ -202,6 +203,75 @@ test.each([1, 2])('a rollup gets all old rows that are loaded into %i vgroups', 
     expect((await run('select pad from d.s where g = -1')).length).toBeLessThan(2 * rows);
     expect(await run('select sum(v) from d.s where g = -1')).toEqual([[tables * rows]]);
   });
+});
+
+test('a rollup gets old rows that a gap in the feed has hidden from it', async () => {
+  const site = await open('max_size 1MB vgroups 1');
+  const { cluster, run, start } = site;
+  await run('create tsma hourly on d.s function(sum(v)) interval(1h)');
+  await site.write(16);
+  await site.untilWithinLimit();
+  await cluster.advance(60_000);
+  const pad = 'x'.repeat(PAD_BYTES);
+  const values = Array.from({ length: 8 }, (_, i) => `(${start - DAY + i}, 1, '${pad}')`);
+  const { vnodes } = cluster.first.core.coordinatorOptions;
+  const read = vnodes.feed.bind(vnodes);
+  // The feed lacks a position beyond its end, so the rollup skips to that end, as after any gap.
+  const feed = vi
+    .spyOn(vnodes, 'feed')
+    .mockImplementation((request) =>
+      read(request.history === undefined ? request : { ...request, from: request.from + 1000 }),
+    );
+  await run(`insert into d.old using d.s tags (-1) values ${values.join('')}`);
+  await waitForLog(cluster.first, 'so all its windows are computed again');
+  feed.mockRestore();
+  await cluster.advanceUntil(5000, async () => {
+    await site.write(1);
+    expect(await run('select count(pad) from d.old')).toEqual([[0]]);
+  });
+  expect(await run('select sum(v) from d.old')).toEqual([[8]]);
+});
+
+test('an undo leaves a stream the steps from rows that a cut has taken', async () => {
+  const site = await open('max_size 1MB vgroups 1');
+  const { cluster, run, start } = site;
+  await run('create database r');
+  await run(
+    'create stream steps trigger at_once fill_history 1 into r.steps as select _wstart, increase(v) as x from d.s where g < 0 partition by tbname state_window(v > 10)',
+  );
+  await run(
+    `insert into d.rare using d.s tags (-1) values (${start}, 5, '') (${start + 30 * DAY}, 12, '')`,
+  );
+  const steps = async () => (await run('select x from r.steps')).flat();
+  await cluster.advanceUntil(5000, async () => expect(await steps()).toEqual([0, 7]));
+  await site.write(16);
+  await cluster.advanceUntil(5000, async () => {
+    expect(await run('select v from d.rare')).toEqual([[12]]);
+  });
+  await run('drop tables from d.s where g < 0');
+  await run('undo last');
+  await cluster.advance(60_000);
+  expect(await steps()).toEqual([0, 7]);
+});
+
+test('under a limit, a stream follows a delete that has reached a dropped table', async () => {
+  const { cluster, run, start } = await open('max_size 100MB');
+  await run('create database r');
+  await run(
+    'create stream sums trigger at_once fill_history 1 into r.sums as select _wstart, sum(v) as x from d.s partition by tbname interval(1h)',
+  );
+  const rows = [0, 1, 2].map((hour) => `(${start + hour * HOUR}, ${hour + 1}, '')`);
+  await run(
+    `insert into d.a using d.s tags (1) values ${rows.join('')} d.b using d.s tags (2) values (now, 9, '')`,
+  );
+  const sums = async () => (await run('select x from r.sums where x < 9')).flat();
+  await cluster.advanceUntil(5000, async () => expect(await sums()).toEqual([1, 2, 3]));
+  await cluster.advance(30_000);
+  await run('drop table d.a');
+  await run(`delete from d.s where ts = ${start + HOUR}`);
+  await cluster.advance(30_000);
+  await run('undrop table d.a');
+  await cluster.advanceUntil(5000, async () => expect(await sums()).toEqual([1, 3]));
 });
 
 test('the rows of a dropped table reach the rollup after its return, before a cut takes them', async () => {

@@ -104,3 +104,10 @@ test.each([
     expect(stored.heldFrom).toBe(hours * HOUR);
   },
 );
+
+test('under a size limit, a query with sliding windows holds no closed one', async () => {
+  const windows = { ...tumbling(10), first: (time: number) => time - (time % 10) - 10 };
+  const { coverage, stored } = await open({ hasSizeLimit: true, plan: { windows } });
+  await coverage.hold(240, 0);
+  expect(stored.heldFrom).toBe(240);
+});

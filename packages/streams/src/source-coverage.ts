@@ -207,9 +207,7 @@ export class SourceCoverage implements Coverage {
     const stepped = (ms: number): number =>
       plan.windows.first(times.fromMs(ms - (ms % HOLD_STEP_MS)));
     const writable = stepped(Math.max(cutoffMs, times.toMs(oldestKept)));
-    const first = this.hasSizeLimit
-      ? plan.windows.first(pending)
-      : Math.min(stepped(times.toMs(pending)), writable);
+    const first = this.hasSizeLimit ? pending : Math.min(stepped(times.toMs(pending)), writable);
     // `increase` and `twa` start from the reading before their window.
     const readsEarlier = plan.looksBack || plan.neighbours !== undefined;
     const heldFrom = readsEarlier ? plan.windows.first(times.add(first, -1)) : first;
@@ -334,7 +332,10 @@ export class SourceCoverage implements Coverage {
     const { wholeFrom, recalculations } = this;
     if (wholeFrom === -Infinity) return [];
     const loss = this.#lossBefore(this.#expiry.removedBefore);
-    const isOverruled = recalculations.some((range) => range.from < rowsEnd && range.to >= from);
+    // An undo recalculates too, but only a user may give up the steps that results include.
+    const isOverruled = recalculations.some(
+      (range) => range.isAutomatic !== true && range.from < rowsEnd && range.to >= from,
+    );
     // During a recalculation, the loss protects only windows up to the first whole one. A table
     // that writes steadily has its first remaining row by then.
     return [isOverruled ? { ...loss, at: this.#parts.plan.windows.end(wholeFrom) } : loss];

@@ -233,7 +233,9 @@ export class StreamJob {
     const spans = [...changed, ...closed, ...(await this.#neighboursOf(changed, slice))];
     const ranges = windowsOver(windows, spans, { from: Math.max(oldest, recomputableFrom), end });
     const removed = { from: oldest, end: Math.min(recomputableFrom, end) };
-    const expired = windowsOver(windows, [...written.spans, ...recalculations], removed);
+    const unread = written.gap === undefined ? [] : await this.#timesWithRows(removed, signal);
+    const arrived = [...written.spans, ...unread, ...recalculations];
+    const expired = windowsOver(windows, arrived, removed);
     const changes = { written, spans, expired, oldestKept: oldest, wholeFrom };
     const added = await this.#kind.collect(this.#state, changes, signal);
     ranges.push(...added.ranges);
@@ -252,6 +254,17 @@ export class StreamJob {
       since: earlier?.since ?? clock.now(),
       spentMs: 0,
     };
+  }
+
+  /**
+   * The times from the first row in these windows on. Only a rollup asks, since it must count the
+   * rows that have arrived for final windows before they are removed.
+   */
+  async #timesWithRows(range: WindowRange, signal: AbortSignal): Promise<TimeSpan[]> {
+    const { query } = this.#state;
+    if (query.parts.definition.rollup === undefined || range.from >= range.end) return [];
+    const from = await query.firstWithRows(range, signal);
+    return from < range.end ? [{ from, to: range.end }] : [];
   }
 
   /** The times whose windows these changes, or an earlier run, may have left outdated. */

@@ -3,12 +3,13 @@
  * before a vnode removes those rows, so a query that reads its losses after a select knows all that
  * the select has missed.
  */
-import { timeArithmetic, type VgId } from '@tdnode/common';
+import { MS_PER_DAY, timeArithmetic, type VgId } from '@tdnode/common';
 import {
   Level,
   NOT_DROPPED,
   WHOLE_SOURCE,
   isCorrection,
+  keepDaysOf,
   type AssignedTag,
   type Deletion,
   type SdbRecord,
@@ -20,10 +21,11 @@ import {
 } from '@tdnode/contracts';
 import { stateOf, type Context } from '../context.ts';
 import { OWN_SCHEMA } from '../pages/table-groups.ts';
-import type { DbState } from '../sdb/db-state.ts';
+import { ownKeepOf, type DbState } from '../sdb/db-state.ts';
+import { NO_CUT } from '../sdb/size-limit.ts';
 import { boundedLosses, inFormerPartitions } from '../sdb/source-losses.ts';
 import { levelInForce } from '../sdb/state.ts';
-import type { SourceReader } from '../sdb/stream-sources.ts';
+import { sourceReaders, type SourceReader } from '../sdb/stream-sources.ts';
 import { lossReaders, measureSources, measuredTagIds, type RowRanges } from './measure-sources.ts';
 import { decidingTagIds } from './tag-readers.ts';
 import { uidOfName } from '../pipes/current-names.ts';
@@ -168,6 +170,7 @@ export function undropLossRecords(
     loss.dropId === dropId && (newName === name || loss.table !== WHOLE_SOURCE);
   const isRenamed = newName !== name && levelInForce(stateOf(context)) >= Level.resultOwners;
   const mayRecalculate = levelInForce(stateOf(context)) >= Level.undoneLosses;
+  const readers = sourceReaders(stateOf(context));
   const records: SdbRecord[] = [];
   for (const { name: db, streams } of stateOf(context).dbs.values())
     for (const { uid, source } of streams.values()) {
@@ -179,7 +182,13 @@ export function undropLossRecords(
       const outdated = mayRecalculate ? ofChildren : [];
       const renamed = isRenamed ? outdated : [];
       const returned = outdated.map((loss) => ({ ...loss, table: newName }));
-      const after = withLossesEnded(context, source, isBack, { outdated, renamed, returned });
+      const reader = readers.find(({ stream }) => stream.uid === uid);
+      const after = withLossesEnded(context, source, isBack, {
+        reader,
+        outdated,
+        renamed,
+        returned,
+      });
       records.push({ kind: 'setStreamSource', db, uid, source: after });
     }
   return records;
@@ -188,7 +197,9 @@ export function undropLossRecords(
 /** The records that end the losses of a delete whose rows are back. */
 export function undoLossRecords(context: Context, { id }: Undoable): SdbRecord[] {
   const isBack = ({ undoId }: SourceLoss): boolean => undoId === id;
-  return lossReaders(context).flatMap(({ key, db, stream: { source } }) => {
+  return lossReaders(context).flatMap((reader) => {
+    const { key, db } = reader;
+    const { source } = reader.stream;
     if (source === undefined || !source.losses.some(isBack)) return [];
     // Recompute the whole range of each loss: the query may be reading the last restored rows at
     // this moment, and skip them because it still sees the loss.
@@ -197,13 +208,15 @@ export function undoLossRecords(context: Context, { id }: Undoable): SdbRecord[]
     const hasItsName = ({ table, dropId }: SourceLoss): boolean => uidOfName(db, table) === dropId;
     const renamed = drops.filter((loss) => !hasItsName(loss));
     const returned = drops.filter(hasItsName);
-    const after = withLossesEnded(context, source, isBack, { outdated, renamed, returned });
+    const after = withLossesEnded(context, source, isBack, { reader, outdated, renamed, returned });
     return { kind: 'setStreamSource', ...key, source: after };
   });
 }
 
 /** What the end of some losses means for the stored results. */
 interface EndedLosses {
+  /** Undefined if the query's whole source is dropped, and about to return. */
+  readonly reader: SourceReader | undefined;
   /** The losses whose times are computed again. */
   readonly outdated: readonly SourceLoss[];
   /** The losses of tables that are back under another name. `table` is the former name. */
@@ -220,14 +233,13 @@ function withLossesEnded(
   context: Context,
   { skipped, ...source }: StreamSource,
   hasEnded: (loss: SourceLoss) => boolean,
-  { outdated, renamed, returned }: EndedLosses,
+  { reader, outdated, renamed, returned }: EndedLosses,
 ): StreamSource {
   const losses = source.losses.filter((loss) => !hasEnded(loss));
   const ranges = skipped === undefined ? outdated : [...outdated, skipped];
-  // Windows before the hold are not recomputed, since expiry may remove their rows.
   const from = Math.max(
     Math.min(...ranges.map((range) => range.from)),
-    source.heldFrom ?? -Infinity,
+    recomputableFrom(context, source, reader),
   );
   const to = Math.max(...ranges.map((range) => range.to));
   const formerNames = renamed.map(({ table }) => table).filter((table) => table !== WHOLE_SOURCE);
@@ -240,6 +252,20 @@ function withLossesEnded(
   const added = from <= to ? [{ id: context.sdb.version + 1, from, to, ...marks }] : [];
   const recalculations = [...source.recalculations, ...added];
   return { ...source, losses, recalculations, ...(losses.length > 0 && skipped && { skipped }) };
+}
+
+/** The time before which expiry or a cut may remove a source's rows, so that no window there is recomputed. */
+function recomputableFrom(
+  { clock }: Context,
+  { heldFrom = -Infinity }: Pick<StreamSource, 'heldFrom'>,
+  reader: SourceReader | undefined,
+): number {
+  if (reader?.db.options.maxSize === undefined) return heldFrom;
+  // Under a size limit, a query holds only its pending windows, although the others have their rows too.
+  const { options, sizeCut = NO_CUT } = reader.db;
+  const expiredMs = clock.now() - keepDaysOf(options, ownKeepOf(reader.schema)) * MS_PER_DAY;
+  const keptFromMs = Math.max(sizeCut.keptFromMs, Math.ceil(expiredMs));
+  return Math.min(heldFrom, timeArithmetic(options.precision).fromMs(keptFromMs));
 }
 
 /** The times in which tables had rows when they were dropped. A window there that has none now loses its result. */
