@@ -52,8 +52,10 @@ async function deleteTimes(world: World, target: Target, span: Span): Promise<vo
 function markRange({ reference }: World, { kind, tables }: Target, span: Span): Mark[] {
   const losing = tables.filter((table) => rowsIn([table], span).length > 0);
   const marked = { table: tables, site: losing, all: [undefined] }[kind];
-  const past = { from: span.from, to: Math.min(span.to, reference.now) };
-  const marks = marked.map((table) => reference.mark('range', table, past));
+  // Beyond the present, only the rows that it takes can be in a result.
+  const last = Math.max(reference.now, ...rowsIn(tables, span).map(({ ts }) => ts));
+  const taken = { from: span.from, to: Math.min(span.to, last) };
+  const marks = marked.map((table) => reference.mark('range', table, taken));
   for (const mark of marks) mark.mayBeRefilled = losing.length === 0;
   return marks;
 }
