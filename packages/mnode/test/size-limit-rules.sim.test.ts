@@ -103,7 +103,9 @@ test.each(plans)('seed $seed: $gaps times, $pads widths, $extra extra rows', asy
   const dice = new Dice(~plan.seed);
   const now = Math.floor(cluster.clock.now());
   const sent = rowsOf(plan, now, dice);
-  const future = sent.slice(0, ROWS / 4).map((row, i) => ({ ...row, ts: now + DAY / 2 + i }));
+  // They have texts of their own. Repeated ones would shrink in the oracle's one file, and not in many small ones.
+  const others = rowsOf(plan, now, dice).slice(0, ROWS / 4);
+  const future = others.map((row, i) => ({ ...row, ts: now + DAY / 2 + i }));
   const deleted = plan.extra === 'deleted' ? sent.slice(ROWS / 2, ROWS * 0.75) : [];
   const live = [...new Set(sent).difference(new Set(deleted))];
   if (plan.extra === 'future') live.push(...future);
