@@ -1,16 +1,16 @@
 /** The logs of servers under test. They are written below `var/test-logs`, where `keep-failed-logs.ts` leaves those of a failure. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync } from 'node:fs';
-import { TEST_LOGS, until } from '@tdnode/testkit';
+import { testLogsFolder, until } from '@tdnode/testkit';
 import path from 'node:path';
 
-let folder = TEST_LOGS;
+let folder = testLogsFolder();
 let count = 0;
 
 /** Creates the folder for the logs of one test file, and returns it. */
 export function openLogFolder(name: string): string {
-  mkdirSync(TEST_LOGS, { recursive: true });
-  folder = mkdtempSync(path.join(TEST_LOGS, `${name}-`));
+  mkdirSync(testLogsFolder(), { recursive: true });
+  folder = mkdtempSync(path.join(testLogsFolder(), `${name}-`));
   return folder;
 }
 

@@ -4,7 +4,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { assert, integer, property } from 'fast-check';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { TEST_LOGS } from './failure-log.ts';
+import { testLogsFolder } from './failure-log.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../../..');
 const FILE = path.relative(ROOT, import.meta.filename);
@@ -16,7 +16,7 @@ function run(command: string): string {
   const { stdout } = spawnSync(command, { shell: true, cwd: ROOT, env, encoding: 'utf8' });
   expect(stdout.match(/kept in/gu), stdout).toHaveLength(1);
   const file = /kept in (.+)\n\s*$/u.exec(stdout)?.[1];
-  expect(file, stdout).toContain(TEST_LOGS);
+  expect(file, stdout).toContain(testLogsFolder());
   onTestFinished(() => rmSync(file!));
   return file!;
 }

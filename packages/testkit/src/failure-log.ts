@@ -6,10 +6,15 @@ import type { SerializedError } from 'vitest';
 import type { Reporter, TestCase, TestModule, TestSuite } from 'vitest/node';
 import { replayCommand } from './simulation/replay-command.ts';
 
-const ROOT = path.resolve(import.meta.dirname, '../../..');
+/** This is no constant, because bundles of the simulation load this file, and have no folder. */
+function rootFolder(): string {
+  return path.resolve(import.meta.dirname, '../../..');
+}
 
 /** Where the failures of test runs are kept, and the logs of their servers. */
-export const TEST_LOGS = path.join(ROOT, 'var/test-logs');
+export function testLogsFolder(): string {
+  return path.join(rootFolder(), 'var/test-logs');
+}
 
 /** How fast-check's message gives the seed that it has drawn. */
 const PROPERTY_SEED = /\{ seed: (-?\d+), path:/u;
@@ -21,7 +26,7 @@ const MODULE_VERSION = /\?vitest=\d+/gu;
 /** A path for the failures of a run that begins now. */
 export function newFailureFile(): string {
   const time = new Date().toISOString().replaceAll(':', '-');
-  return path.join(TEST_LOGS, `failures-${time}-${process.pid}.txt`);
+  return path.join(testLogsFolder(), `failures-${time}-${process.pid}.txt`);
 }
 
 /** The last line of a run with failures. */
@@ -64,7 +69,7 @@ export class FailureLog implements Reporter {
     drawn: NodeJS.ProcessEnv = {},
   ): void {
     if (errors.length === 0) return;
-    const file = moduleId === '' ? '' : path.relative(ROOT, moduleId);
+    const file = moduleId === '' ? '' : path.relative(rootFolder(), moduleId);
     const details = errors.map(describeError).join('\n').replaceAll(MODULE_VERSION, '');
     const variables = { ...process.env, ...drawn, ...propertySeedIn(details) };
     const lines = [

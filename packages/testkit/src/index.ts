@@ -39,4 +39,4 @@ export { dnodeState, type DnodeState } from './dnode-state.ts';
 export { expectChangesLikeSelects } from './conditions/changes.ts';
 export { generateCondition } from './conditions/generate.ts';
 export * as conditionTables from './conditions/tables.ts';
-export { TEST_LOGS } from './failure-log.ts';
+export { testLogsFolder } from './failure-log.ts';
