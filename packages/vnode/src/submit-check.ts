@@ -52,15 +52,17 @@ export function checkGroup(
 }
 
 function checkTable(meta: Meta, uid: number, mergeTarget: MergeTarget | undefined): void {
-  const { hidden, sealed } = meta.marks;
+  const { hidden, sealed, moved } = meta.marks;
   if (mergeTarget === 'dropped') {
     // Another undo has brought the table back. These rows must not replace those that it has
     // received since.
     if (!hidden.has(uid)) throw unknownTable(uid);
     return;
   }
-  // The seal holds back the successor's senders, and not the merge that has asked for it.
-  if (mergeTarget === 'live' && sealed.has(uid) && !hidden.has(uid)) return;
+  // The seal holds back the successor's senders, and not the merge that has asked for it. But rows
+  // for a table that a split is moving would stay behind here.
+  const isOnlySealed = sealed.has(uid) && !hidden.has(uid) && !moved.has(uid);
+  if (mergeTarget === 'live' && isOnlySealed) return;
   meta.checkWritable(uid);
 }
 
