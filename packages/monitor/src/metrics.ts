@@ -377,7 +377,7 @@ const protocolCounters = [
   ],
   [
     'items_unstored_total',
-    'Exemplars, exponential histogram buckets and other parts of requests that have no place in a table',
+    'Exemplars and other parts of requests that have no place in a table',
     'unstoredItems',
   ],
 ] as const;

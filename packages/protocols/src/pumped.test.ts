@@ -36,9 +36,7 @@ function statsd(text: string): void {
 }
 
 function otlp(text: string): void {
-  Array.from(
-    chunksOf(parseJson(bytesOf(text)), text.length, { exemplars: 0, exponentialHistograms: 0 }),
-  );
+  Array.from(chunksOf(parseJson(bytesOf(text)), text.length, { exemplars: 0 }));
 }
 
 function histogram(attribute: string, members: string): string {

@@ -8,7 +8,17 @@ import { isUtf8 } from 'node:buffer';
 import { PbfReader } from 'pbf';
 import { BadRequestError } from '../failure.ts';
 
-type Scalar = 'string' | 'bytes' | 'double' | 'fixed64' | 'sfixed64' | 'int64' | 'uint32' | 'bool';
+type Scalar =
+  | 'string'
+  | 'bytes'
+  | 'double'
+  | 'fixed64'
+  | 'sfixed64'
+  | 'int64'
+  | 'uint64'
+  | 'sint32'
+  | 'uint32'
+  | 'bool';
 
 /** A field's JSON name and type; `[…]` means repeated. */
 type Field = readonly [name: string, type: Scalar | Message | readonly [Message]];
@@ -48,15 +58,21 @@ const histogramPoint: Message = {
   11: ['min', 'double'],
   12: ['max', 'double'],
 };
+const buckets: Message = { 1: ['offset', 'sint32'], 2: ['bucketCounts', 'uint64'] };
 const exponentialPoint: Message = {
   1: ['attributes', [keyValue]],
   3: ['timeUnixNano', 'fixed64'],
   4: ['count', 'fixed64'],
   5: ['sum', 'double'],
+  6: ['scale', 'sint32'],
+  7: ['zeroCount', 'fixed64'],
+  8: ['positive', buckets],
+  9: ['negative', buckets],
   10: ['flags', 'uint32'],
   11: ['exemplars', [counted]],
   12: ['min', 'double'],
   13: ['max', 'double'],
+  14: ['zeroThreshold', 'double'],
 };
 const quantile: Message = { 1: ['quantile', 'double'], 2: ['value', 'double'] };
 const summaryPoint: Message = {
@@ -210,7 +226,11 @@ function readScalar(
     return;
   }
   const list = (into[name] ??= []) as unknown[];
-  const end = reader.type === LENGTH_DELIMITED ? reader.readVarint() + reader.pos : reader.pos + 8;
+  if (reader.type !== LENGTH_DELIMITED) {
+    list.push(scalar(reader, type));
+    return;
+  }
+  const end = reader.readVarint() + reader.pos;
   if (end > reader.buf.length) throw new BadRequestError('a list is truncated');
   while (reader.pos < end) list.push(scalar(reader, type));
 }
@@ -230,6 +250,10 @@ function scalar(reader: PbfReader, type: Scalar): string | number | boolean {
       return String(reader.dataView.getBigInt64((reader.pos += 8) - 8, true));
     case 'int64':
       return String(readInt64(reader));
+    case 'uint64':
+      return String(BigInt.asUintN(64, readInt64(reader)));
+    case 'sint32':
+      return reader.readSVarint();
     case 'uint32':
       return reader.readVarint();
     case 'bool':

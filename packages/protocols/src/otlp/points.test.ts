@@ -7,7 +7,7 @@ import { decodeRequest } from './decode.ts';
 import { chunksOf } from './points.ts';
 
 function pointsOfRequest(message) {
-  const unstored = { exemplars: 0, exponentialHistograms: 0 };
+  const unstored = { exemplars: 0 };
   return [...chunksOf(message, 0, unstored)].flatMap(({ points }) => points);
 }
 

@@ -8,6 +8,7 @@ import { numberIn } from '../body-text.ts';
 import { keyBudgetOf } from '../key-budget.ts';
 import { IS_NAN, VALUE } from '../prometheus/samples.ts';
 import { plainName, scopeTags, tagsOf, withTags, type Tags } from './attributes.ts';
+import { exponentialBuckets, type Bucket } from './exponential-buckets.ts';
 import { arrayOf, lengthOf, listOf, membersOf, type Members } from './json-values.ts';
 
 /** Consecutive points of a request. A string is the reason why one is invalid. */
@@ -20,8 +21,6 @@ export interface PointChunk {
 /** Counts of the parts of a request that cannot be stored. */
 export interface Unstored {
   exemplars: number;
-  /** Data points whose count, sum and extremes are stored, but not their buckets. */
-  exponentialHistograms: number;
 }
 
 const kinds = ['gauge', 'sum', 'histogram', 'exponentialHistogram', 'summary'] as const;
@@ -82,7 +81,6 @@ function* dataPointsOf(request: unknown, unstored: Unstored): Generator<Iterable
     }
     for (const dataPoint of listOf(metric[kind], 'dataPoints')) {
       unstored.exemplars += lengthOf(dataPoint, 'exemplars');
-      if (kind === 'exponentialHistogram') unstored.exponentialHistograms++;
       yield pointsOf(name, kind, dataPoint, shared);
     }
   }
@@ -124,8 +122,13 @@ function* pointsOf(
     yield `${name}: a series has at most ${LABELS_MAX} tags`;
     return;
   }
+  const buckets = kind === 'exponentialHistogram' ? exponentialBuckets(dataPoint) : [];
+  if (typeof buckets === 'string') {
+    yield `${name}: ${buckets}`;
+    return;
+  }
   const isStale = (Number(numberIn(dataPoint['flags'])) & NO_RECORDED_VALUE) !== 0;
-  for (const [suffix, given, tag] of valuesOf(kind, dataPoint)) {
+  for (const [suffix, given, tag] of valuesOf(kind, dataPoint, buckets)) {
     const measurement = name + suffix;
     const value =
       isStale || given === undefined ? null : typeof given === 'bigint' ? given : numberIn(given);
@@ -145,11 +148,13 @@ function* pointsOf(
   }
 }
 
-function* valuesOf(kind: Kind, dataPoint: Members): Generator<Value> {
+function* valuesOf(kind: Kind, dataPoint: Members, computed: readonly Bucket[]): Generator<Value> {
   if (kind === 'gauge' || kind === 'sum') {
     yield ['', doubleOf(dataPoint['asDouble']) ?? dataPoint['asInt']];
     return;
   }
+  for (const [bound, count] of computed)
+    yield ['_bucket', count, ['le', bound === Infinity ? '+Inf' : String(bound)]];
   // Prometheus buckets are cumulative.
   const bounds = arrayOf(dataPoint['explicitBounds']);
   let below = 0n;

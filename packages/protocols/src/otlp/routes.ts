@@ -62,7 +62,7 @@ async function write(
     await account?.claim().wait(parsedJsonBytes(body));
     const message = isJson(request) ? parseJson(body) : decodeRequest(body);
     if (lengthOf(message, 'resourceMetrics') === 0) return undefined;
-    const unstored: Unstored = { exemplars: 0, exponentialHistograms: 0 };
+    const unstored: Unstored = { exemplars: 0 };
     const rejected: Rejected = { count: 0, lastPosition: 0 };
     for (const { points, positions } of chunksOf(message, body.length, unstored)) {
       const { refusals } = await data.writePoints(db, readPoints(points), { user });
@@ -71,7 +71,6 @@ async function write(
       if (refusals.length === points.length) await yieldToEventLoop();
     }
     noteUnstored('OTLP exemplars', unstored.exemplars);
-    noteUnstored('the buckets of OTLP exponential histograms', unstored.exponentialHistograms);
     return partialSuccessOf(rejected, unstored);
   } finally {
     account?.close();
@@ -89,7 +88,7 @@ function reject(rejected: Rejected, position: number, reason: string): void {
 
 function partialSuccessOf(
   { count: rejectedDataPoints, first }: Rejected,
-  { exemplars, exponentialHistograms }: Unstored,
+  { exemplars }: Unstored,
 ): PartialSuccess | undefined {
   const messages = [
     ...(first === undefined
@@ -98,9 +97,6 @@ function partialSuccessOf(
           `${rejectedDataPoints} points are refused: point ${first.line}: ${cutText(first.reason)}`,
         ]),
     ...(exemplars === 0 ? [] : [`${exemplars} exemplars are not stored`]),
-    ...(exponentialHistograms === 0
-      ? []
-      : [`the buckets of ${exponentialHistograms} exponential histograms are not stored`]),
   ];
   return messages.length === 0
     ? undefined
