@@ -5,6 +5,7 @@ import { clusterCatalog } from './catalog/catalog-reader.ts';
 import { Dump } from './format/dump.ts';
 import { DumpFolder, type DatabaseDef } from './format/manifest.ts';
 import { runRestore } from './in/run-restore.ts';
+import { roundingProblems } from './out/rounded-values.ts';
 import { requireSameScope, runDump } from './out/run-dump.ts';
 import type { Outcome, Output } from './report/output.ts';
 import type { DumpSource } from './source/dump-source.ts';
@@ -41,7 +42,13 @@ export async function runMove(
   const { omissions = [] } = dumped.manifest;
   return {
     totals: restored.totals,
-    problems: [...uneven, ...omissions, ...restored.problems, ...verified.problems],
+    problems: [
+      ...uneven,
+      ...omissions,
+      ...roundingProblems(dumped.records),
+      ...restored.problems,
+      ...verified.problems,
+    ],
   };
 }
 

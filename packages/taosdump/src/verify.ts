@@ -16,6 +16,7 @@ import {
 } from './selection.ts';
 import { compareFile, prepareComparison, type Comparison } from './target/compare.ts';
 import { readTarget } from './target/read-target.ts';
+import { shorterKeep } from './target/retention.ts';
 import { SchemaScript } from './target/schema-script.ts';
 import { runWorkers } from './workers.ts';
 
@@ -34,6 +35,7 @@ export async function verify(
   );
   const progress = new Progress(command.kind, files.length);
   let expired = 0;
+  const shortKeeps = new Set<string>();
   await runWorkers(command.threads, files, async ({ schema, record }, dnodeIndex) => {
     const comparison = comparisons?.get(schema);
     try {
@@ -42,6 +44,8 @@ export async function verify(
         const found = await compareFile(comparison, record, { dnodeIndex, progress });
         for (const difference of found.differences) problems.push(difference);
         expired += found.expired;
+        const shorter = found.expired > 0 ? shorterKeep(schema, comparison.keepDays) : undefined;
+        if (shorter !== undefined) shortKeeps.add(`${shorter}, and lacks rows of the dump`);
       }
     } catch (error) {
       if (!(error instanceof DumpError)) throw error;
@@ -51,9 +55,12 @@ export async function verify(
   });
   progress.stop();
   for (const warning of dump.warnings) output.warn(warning);
-  if (expired > 0)
-    output.warn(`${expired} row(s) of the dump are older than keep and were not compared`);
   const totals = selectedTotals(selection);
+  problems.push(...shortKeeps);
+  const uncompared = `${expired} row(s) of the dump are older than keep and were not compared`;
+  // The original would have lost such rows too, but a copy without any row proves nothing.
+  if (expired > 0 && expired === totals.rows) problems.push(uncompared);
+  else if (expired > 0) output.warn(uncompared);
   return { totals: { ...totals, rows: totals.rows - expired, expired }, problems };
 }
 

@@ -189,6 +189,7 @@ export class AdapterImitation {
     const at = positions(items, schema.fields);
     const extremes = items.split(', ').map((item, i) => {
       const values = rows.map((row) => row[at[i]!]!).filter((value) => value !== 'null');
+      if (item.startsWith('count(')) return String(values.length);
       return (
         values
           .sort((a, b) => (BigInt(a) < BigInt(b) ? -1 : 1))

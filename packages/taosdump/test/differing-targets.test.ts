@@ -239,9 +239,11 @@ test('expired rows are skipped and counted; refused rows are named and fail the 
     `f.t, row 3 (timestamp ${now + 50 * DAY}): a point is more than 1 days in the future`,
   );
   await run('alter database f future 100');
-  expect((await dump('-i f')).err).toContain('skipped 1 row(s) older than keep');
+  expect((await attempt('-i f')).err).toContain('skipped 1 row(s) older than keep');
   expect(await run('select v from f.t')).toEqual([[2], [3]]);
-  expect((await dump('-i f --verify')).err).toContain('1 row(s) of the dump are older than keep');
+  expect((await attempt('-i f --verify')).err).toContain(
+    '1 row(s) of the dump are older than keep',
+  );
 });
 
 test('some tables are restored, and under other names', async () => {

@@ -95,7 +95,7 @@ test('the selected tags that may be rounded are counted, also by a resumed dump'
   for (const statement of [
     'create database geo',
     'create table geo.s (ts timestamp, v int) tags (f float, d double)',
-    'create table geo.a using geo.s tags (1.5, 1.5) geo.b using geo.s tags (220.1, 0) geo.c using geo.s tags (1, 1)',
+    'create table geo.a using geo.s tags (1.5, 1.5) geo.b using geo.s tags (1.000001, 0.00000000025) geo.c using geo.s tags (2, 1)',
   ])
     await sql(dnode, statement);
   let isBroken = true;
@@ -105,9 +105,23 @@ test('the selected tags that may be rounded are counted, also by a resumed dump'
   const line = `--rest ${proxy} -o geo geo a b`;
   expect((await attemptTool('taosdump', line.split(' '), folder)).status).toBe(1);
   isBroken = false;
-  const { out } = await dump(line);
-  expect(out).toContain('tag f of geo.s: 1 value(s) may be rounded\ntag d of geo.s: 2 value(s)');
-  expect(out).toMatch(/^resuming .*possibly rounded values: +3\n/s);
+  const { status, out, err } = await attemptTool('taosdump', line.split(' '), folder);
+  expect(status).toBe(2);
+  expect(err).toMatch(/tag f of geo.s: 1 value.*\n.*tag d of geo.s: 1 value\(s\) may be rounded/);
+  expect(out).toMatch(/^resuming .*possibly rounded values: +2\n/s);
+});
+
+test('a move fails for an infinity, and for tags that the source compares with a tolerance', async () => {
+  await sql(dnode, 'create database odd');
+  await sql(dnode, 'create table odd.s (ts timestamp, v double) tags (d double)');
+  await sql(dnode, 'insert into odd.a using odd.s tags (1.5) values (now, null) (now + 1s, 1)');
+  const proxy = await startProxy((statement) =>
+    statement.replace(/where d = (.*)/, 'where abs(d - $1) < 1e-7').replace('count(v)', 'count(*)'),
+  );
+  const line = `-h localhost -P ${dnode.port} --move --rest ${proxy} -o odd -W odd=even odd`;
+  const { status, err } = await attemptTool('taosdump', line.split(' '), folder);
+  expect(status).toBe(2);
+  expect(err).toMatch(/tag d of odd.s: 1 value.*\n.*column v of odd.s: 1 value/);
 });
 
 test('--move dumps, restores and compares in one command', async () => {

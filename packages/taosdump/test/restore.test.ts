@@ -165,8 +165,9 @@ test('a finished file is written again if its table was dropped since', async ()
 
 test('rows older than keep are reported, and keep is not changed', async () => {
   await run(`create database ${db} keep 30`);
-  expect((await restore()).totals).toMatchObject({ rows: 0, expired: 4 });
-  expect(lines.join()).toContain('skipped 4 row(s) older than keep');
+  const { totals, problems } = await restore();
+  expect(totals).toMatchObject({ rows: 0, expired: 4 });
+  expect(problems.join()).toContain('skipped 4 row(s) older than keep');
 });
 
 test('a dump does not overwrite a complete one', async () => {

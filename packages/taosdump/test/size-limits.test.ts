@@ -38,8 +38,8 @@ async function pass(ms: number): Promise<void> {
   }
 }
 
-const restoreAs = (db: string, ...options: string[]) =>
-  read(folder, '--rename', `d=${db}`, ...options);
+const restoreAs = async (db: string, ...options: string[]): Promise<string> =>
+  (await read(folder, '--rename', `d=${db}`, ...options)).problems.join('\n');
 const countIn = async (db: string) => (await sql(dnode, `select count(*) from ${db}.t`))[0]?.[0];
 const limitOf = async (db: string) =>
   (await objectsOf(dnode, 'show sizes')).find(({ database }) => database === db).max_size;
@@ -57,19 +57,19 @@ function afterEachWrite(step: () => Promise<void>) {
 
 test('a slow restore keeps all rows until five minutes after its warning', async () => {
   afterEachWrite(() => pass(GRACE_MS + CUT_MS));
-  const { printed } = await restoreAs('slow');
+  const problems = await restoreAs('slow');
   await pass(CUT_MS);
   expect([await countIn('slow'), await limitOf('slow')]).toEqual([ROWS, LIMIT_BYTES]);
-  expect(printed).toContain(WARNING);
+  expect(problems).toContain(WARNING);
   await pass(GRACE_MS);
   await until(async () => expect(await countIn('slow')).toBeLessThan(ROWS / 2));
 });
 
 test("a fast restore warns too, and the warning's remedy outlasts another restore", async () => {
-  const { printed } = await restoreAs('fast');
-  expect(printed).toContain(WARNING);
-  await run(/run: (.*)/u.exec(printed)![1]!);
-  expect((await restoreAs('fast')).printed).not.toContain('max_size');
+  const problems = await restoreAs('fast');
+  expect(problems).toContain(WARNING);
+  await run(/run: (.*)/u.exec(problems)![1]!);
+  expect(await restoreAs('fast')).not.toContain('max_size');
   await pass(GRACE_MS + CUT_MS);
   expect(await countIn('fast')).toBe(ROWS);
 });
@@ -80,18 +80,27 @@ test('an interrupted restore sets the limit when it is resumed', async () => {
   writeRows.mockRestore();
   await pass(CUT_MS);
   expect(await countIn('resumed')).toBe(ROWS);
-  expect((await restoreAs('resumed')).printed).toContain(WARNING);
+  expect(await restoreAs('resumed')).toContain(WARNING);
   expect(await limitOf('resumed')).toBe(LIMIT_BYTES);
 });
 
 test('a restore of the schema sets the limit without a warning', async () => {
-  expect((await restoreAs('bare', '--schemaonly')).printed).not.toContain('max_size');
+  expect(await restoreAs('bare', '--schemaonly')).not.toContain('max_size');
   expect(await limitOf('bare')).toBe(LIMIT_BYTES);
 });
 
 test('an existing database keeps its own limit, or none', async () => {
   await run('create database unlimited', 'create database limited max_size 1GB');
-  expect((await restoreAs('unlimited')).printed).not.toContain('max_size');
-  expect((await restoreAs('limited')).printed).toContain('limited has max_size 1GB, so it loses');
+  expect(await restoreAs('unlimited')).not.toContain('max_size');
+  expect(await restoreAs('limited')).toBe('');
   expect([await limitOf('unlimited'), await limitOf('limited')]).toEqual([null, 1024 ** 3]);
 });
+
+test.each([0, CUT_MS])(
+  'rows that an existing limit removes after %i ms are a problem',
+  async (ms) => {
+    await run(`create database small${ms} comp 0 max_size 256KB`);
+    afterEachWrite(() => pass(ms));
+    expect(await restoreAs(`small${ms}`)).toContain('has max_size 256KB, so it loses its oldest');
+  },
+);

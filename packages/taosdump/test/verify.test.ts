@@ -48,10 +48,10 @@ test('only the chosen tables are compared', async () => {
 });
 
 test.each(['database @', 'stable @.m'])(
-  'rows older than the keep of %s are counted instead of compared',
+  'rows older than the keep of %s are missing, since the original keeps them',
   async (what) => {
     expect(await verifyAfter(`alter ${what} keep 30`)).toMatchObject({
-      problems: '',
+      problems: '@.m keeps 30 days, fewer than the original, and lacks rows of the dump',
       totals: { rows: 2, expired: 1 },
       printed: expect.stringContaining('1 row(s) of the dump are older than keep'),
     });

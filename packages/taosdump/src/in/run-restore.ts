@@ -11,6 +11,8 @@ import { Dump } from '../format/dump.ts';
 import type { Outcome, Output } from '../report/output.ts';
 import { Progress } from '../report/progress.ts';
 import { select, selectedTotals } from '../selection.ts';
+import { readTarget } from '../target/read-target.ts';
+import { shorterKeep, targetKeepDays } from '../target/retention.ts';
 import { SchemaScript } from '../target/schema-script.ts';
 import type { SchemaPlan } from './plan-restore.ts';
 import { requireFiles, restoreRows, type RowsRestore } from './restore-rows.ts';
@@ -18,7 +20,7 @@ import { restoreSchema } from './restore-schema.ts';
 import { restoreStatements } from './restore-statements.ts';
 import { restoreTags } from './restore-tags.ts';
 import { RowTally } from './row-sender.ts';
-import { restoreLimits, warnOfStandingLimits } from './size-limits.ts';
+import { checkStandingLimits, restoreLimits, standingLimits } from './size-limits.ts';
 
 /** Restores the selection, resuming an interrupted restore if there is one. */
 export async function runRestore(
@@ -37,27 +39,18 @@ export async function runRestore(
   const script = new SchemaScript(selection);
   const restore = { client, command, selection, script, output };
   const plans = await restoreSchema({ client, selection, script, schemaOnly }, output.print);
-  if (!schemaOnly) await warnOfStandingLimits(restore);
+  const limits = schemaOnly ? [] : await standingLimits(restore);
   await restoreChildren(plans, restore);
-  const {
-    rows,
-    discarded,
-    expired,
-    refused,
-    refusals,
-    warning: oldRows,
-  } = schemaOnly ? new RowTally() : await restoreRows(plans, restore);
+  const tally = schemaOnly ? new RowTally() : await restoreRows(plans, restore);
+  const { rows, discarded, expired, refused, refusals } = tally;
   for (const warning of dump.warnings) output.warn(warning);
   if (discarded > 0)
     output.warn(
       `discarded ${discarded} row(s) whose timestamps exist already; --overwrite replaces the stored values`,
     );
-  if (expired > 0)
-    output.warn(
-      `skipped ${expired} row(s) older than keep; raise keep and restore again to get them`,
-    );
-  if (oldRows !== undefined) output.warn(`in one of the writes, ${oldRows}`);
   const problems = refused > 0 ? [`${refused} row(s) were refused`, ...refusals] : [];
+  problems.push(...(await checkExpiry(tally, restore)));
+  problems.push(...(await checkStandingLimits(limits, tally, restore)));
   for (const database of selection.databases)
     for (const option of ['comment', 'ttl', 'schema_lock'] as const)
       problems.push(...(await restoreTableOption(client, database, option)));
@@ -67,8 +60,37 @@ export async function runRestore(
   const users = isWhole ? await restoreUsers(client, dump.folder) : undefined;
   problems.push(...(users?.warnings ?? []), ...(await restoreStatements(restore)));
   problems.push(...((await users?.grantTables()) ?? []));
-  await restoreLimits(restore);
+  problems.push(...(await restoreLimits(restore)));
   return { totals: { ...selectedTotals(selection), rows, expired, refused }, problems };
+}
+
+/**
+ * Returns the problems if rows are too old for the target. Those that the original would have lost by
+ * now get only a warning, unless no others are left.
+ */
+async function checkExpiry(
+  { rows, discarded, expired, warning }: RowTally,
+  { client, selection, output }: RowsRestore,
+): Promise<string[]> {
+  const losses: string[] = [];
+  if (expired > 0)
+    losses.push(
+      `skipped ${expired} row(s) older than keep; raise keep and restore again to get them`,
+    );
+  if (warning !== undefined) losses.push(`in one of the writes, ${warning}`);
+  if (losses.length === 0) return [];
+  const causes: string[] = [];
+  for (const { db, schemas } of selection.databases) {
+    const target = await readTarget(client, db);
+    if (target === undefined) throw new DumpError(`database ${db} was dropped during the restore`);
+    for (const schema of schemas) {
+      const cause = shorterKeep(schema, await targetKeepDays(client, schema, target));
+      if (cause !== undefined) causes.push(cause);
+    }
+  }
+  if (causes.length > 0 || (expired > 0 && rows + discarded === 0)) return [...losses, ...causes];
+  for (const loss of losses) output.warn(loss);
+  return [];
 }
 
 async function restoreChildren(

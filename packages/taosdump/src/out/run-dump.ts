@@ -21,11 +21,11 @@ import { Progress } from '../report/progress.ts';
 import type { Totals } from '../report/result-file.ts';
 import type { DumpSource, Survey } from '../source/dump-source.ts';
 import { runWorkers } from '../workers.ts';
-import { dumpTags, dumpedChildren } from './dump-tags.ts';
+import { dumpTags, dumpedChildren, type TagsRun } from './dump-tags.ts';
 import { dumpUnit } from './dump-unit.ts';
 import type { DumpRun } from './dump-run.ts';
 import { planUnits, type Unit } from './plan-units.ts';
-import { roundedCounts } from './rounded-values.ts';
+import { roundedCounts, roundingProblems } from './rounded-values.ts';
 
 type Fit = (database: DatabaseDef) => DatabaseDef;
 
@@ -70,20 +70,18 @@ export async function runDump(
   );
   if (listing.isOldServer)
     print('topics and alerts are not in this dump, because the server is older than 0.3.0');
-  for await (const line of missingStates(source, manifest, statements, lost)) print(line);
+  const lostRows = await checkStates({ source, manifest, lost }, statements, print);
   const records = folder.readProgress();
   const ended = new Date().toISOString();
   folder.writeManifest({ ...manifest, ended, statements, files: records.length });
   const users = await source.dumpUsers(folder, manifest.scope);
   if (users !== undefined) print(users);
-  let rounded = 0;
-  for (const [place, count] of roundedCounts(records)) {
-    print(`${place}: ${count} value(s) may be rounded`);
-    rounded += count;
-  }
+  const rounded = roundedCounts(records)
+    .values()
+    .reduce((sum, count) => sum + count, 0);
   return {
     totals: { ...totalsOf(manifest.databases, records), rounded },
-    problems: [...omissions, ...lost.warnings],
+    problems: [...omissions, ...lost.warnings, ...lostRows, ...roundingProblems(records)],
   };
 }
 
@@ -162,22 +160,27 @@ async function readSchemas(
   return Promise.all(databases.map((database) => withStates(source.catalog, database, statements)));
 }
 
-/** One message for each rollup whose states the dump lacks. */
-async function* missingStates(
-  source: DumpSource,
-  { databases }: Manifest,
+/** Prints the rollups whose states are left out. Returns a problem for each that should have saved rows which the dump lacks. */
+async function checkStates(
+  { source, manifest: { databases }, lost }: Pick<TagsRun, 'source' | 'manifest' | 'lost'>,
   statements: readonly StatementDef[],
-  lost: UnreachableTables,
-): AsyncGenerator<string> {
+  print: DumpRun['print'],
+): Promise<string[]> {
+  const problems: string[] = [];
   for (const statement of statements) {
     const table = stateSupertableOf(statement);
     if (table === undefined) continue;
     const { tables } = databases.find(({ name }) => name === statement.db)!;
     if (lost.hasAny(statement.db) || !tables.some(({ name }) => name === table))
-      yield `the states of ${describeStored(statement)} are left out, because this dump lacks a part of its database`;
+      print(
+        `the states of ${describeStored(statement)} are left out, because this dump lacks a part of its database`,
+      );
     else if ((await source.hasUnstoredRows?.(statement)) === true)
-      yield `this dump lacks expired rows whose window ${describeStored(statement)} has not stored yet; raise keep and dump again, or use backup database`;
+      problems.push(
+        `this dump lacks expired rows whose window ${describeStored(statement)} has not stored yet; raise keep and dump again, or use backup database`,
+      );
   }
+  return problems;
 }
 
 async function serverVersion({ catalog }: DumpSource): Promise<string> {

@@ -18,6 +18,7 @@ import { DumpError } from '../dump-error.ts';
 import type { DumpScope } from '../format/manifest.ts';
 import { isTableMissing, requireColumns, timeConditions } from '../out/table-rows.ts';
 import type { TableRows, UnitQuery, UnitReading } from '../out/unit-rows.ts';
+import { nulledRows } from './confirm-values.ts';
 import { nearestValue } from './printed-float.ts';
 import { recoverFloats } from './recover-floats.ts';
 import type { RestClient } from './rest-client.ts';
@@ -74,9 +75,12 @@ async function* tablePages(
       last = ticks;
     }
     read += rows.length;
-    const rounded = client.printsExactly
+    const range = { from: String(cells[0]![0] as bigint), to: String(last) };
+    const nulled = await nulledRows(client, fromClause(client, source, range), columns, cells);
+    const inexact = client.printsExactly
       ? []
       : await recoverFloats(client, { table: name, columns, rows, cells });
+    const rounded = nulled.map((lost, column) => new Set([...lost, ...(inexact[column] ?? [])]));
     yield { table, count: rows.length, columns: cells, rounded };
   }
   if (read < expected && read < (await countRows(client, source, scope)))

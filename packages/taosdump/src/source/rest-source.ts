@@ -3,6 +3,7 @@ import { printName, printTableName } from '@tdnode/sql';
 import { UnreachableTables } from '../catalog/unreachable-tables.ts';
 import type { TableSchemaDef } from '../format/manifest.ts';
 import type { Children } from '../out/table-rows.ts';
+import { confirmTags } from './confirm-values.ts';
 import type { DumpSource } from './dump-source.ts';
 import { roundedRows } from './recover-floats.ts';
 import { RestCatalog, truncatedListError, searchByName } from './rest-catalog.ts';
@@ -13,11 +14,9 @@ import { tdengine3Children } from './tdengine3-lists.ts';
 import { surveyTdengine3 } from './tdengine3-survey.ts';
 
 const NOTES = [
-  'over REST, TDengine turns infinities and NaN into NULL, ends strings at a zero byte, and rounds FLOAT tags to 5 decimals and DOUBLE tags to 9; values that may be rounded are counted',
+  'over REST, TDengine ends strings at a zero byte',
   'users, continuous queries and rollups are not dumped over REST',
 ];
-
-const TDENGINE_3_NOTES = ['over REST, TDengine turns infinities and NaN into NULL'];
 
 /** Reads schemas, tags and rows through a REST client, which it then owns. */
 export async function restSource(client: RestClient): Promise<DumpSource> {
@@ -38,7 +37,7 @@ export async function restSource(client: RestClient): Promise<DumpSource> {
   if (!client.isTdengine3) return source;
   return {
     ...source,
-    notes: TDENGINE_3_NOTES,
+    notes: [],
     survey: (scope, withSystem) => surveyTdengine3(client, scope, withSystem),
     childTables: (db, schema) => tdengine3Children(client, db, schema),
   };
@@ -75,5 +74,7 @@ async function* childTables(
   const rows = [...found.values()];
   // TDengine refuses arithmetic on tags, so their digits cannot be recovered like those of columns.
   const rounded = client.isTdnode ? [] : roundedRows({ columns: tags, rows });
-  yield { names: [...found.keys()], tags: cellsOf(rows, tags, supertable), rounded };
+  const cells = cellsOf(rows, tags, supertable);
+  if (!client.isTdnode) await confirmTags(client, { supertable, tags, cells, rounded });
+  yield { names: [...found.keys()], tags: cells, rounded };
 }

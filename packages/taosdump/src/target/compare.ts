@@ -7,8 +7,6 @@ import type { SqlClient } from '@tdnode/client';
 import { ticksPerSecond, type Precision } from '@tdnode/common';
 import { isSameCell, type Cell } from '@tdnode/parquet';
 import { printName } from '@tdnode/sql';
-import { clusterCatalog } from '../catalog/catalog-reader.ts';
-import { keepOf } from '../catalog/read-catalog.ts';
 import { checkedGroups } from '../format/checked-groups.ts';
 import { converterOf, type CellConverter } from '../format/convert-cell.ts';
 import type { Dump } from '../format/dump.ts';
@@ -20,6 +18,7 @@ import type { Progress } from '../report/progress.ts';
 import type { SelectedSchema } from '../selection.ts';
 import { matchSchema, type ColumnMatch, type SchemaMatch } from './match-schema.ts';
 import { readTargetSchema, type TargetDatabase } from './read-target.ts';
+import { targetKeepDays } from './retention.ts';
 
 const SECONDS_PER_DAY = 86_400;
 /** Rows that expire this soon may be gone before they are read. */
@@ -65,9 +64,7 @@ export async function prepareComparison(
       ? match.conflicts
       : [...missing('column', match.columns), ...missing('tag', match.tags)];
   if (differences.length > 0) return differences.map((difference) => `${name}: ${difference}`);
-  const { keep = Infinity } =
-    table.kind === 'stable' ? await keepOf(clusterCatalog(client), schema.db, schema.name) : {};
-  return { ...subject, table, match, keepDays: Math.min(keep, target.keepDays) };
+  return { ...subject, table, match, keepDays: await targetKeepDays(client, schema, target) };
 }
 
 /** Throws DumpError if the file is damaged. */
