@@ -105,7 +105,8 @@ export {
   type SubmitRule,
 } from './block/duplicate-rule.ts';
 export { OmittedValues, type OrderedRows } from './block/omitted-values.ts';
-export { mergedOrder, orderByTime, type EarlierRows } from './block/time-order.ts';
+export { digestBytes, digestNumber, digestText, digestWord } from './block/digest.ts';
+export { cutTimeReason, mergedOrder, orderByTime, type EarlierRows } from './block/time-order.ts';
 export { firstRegularRow } from './block/regular-times.ts';
 export { nativeValues } from './block/native-values.ts';
 export { ByteReader } from './bytes/byte-reader.ts';
@@ -206,6 +207,7 @@ export {
   parseNanosecondsBytes,
   parseTimestamp,
   parseTimestampBytes,
+  cutNanosecondsOfLiteral,
   wasLocalIso,
 } from './time/timestamp-literal.ts';
 export { WITHOUT_SECONDS, ticksOfText } from './time/time-of-text.ts';

@@ -48,7 +48,7 @@ export type { TagInput } from './write/tables/bind-columns.ts';
 export { TimeLimits } from './write/rows/check-rows.ts';
 export { literalOfValue, type Source } from './copy/convert-values.ts';
 export type { WriteTarget } from './catalog/write-targets.ts';
-export { RepeatedTimes } from './copy/repeated-times.ts';
+export { RepeatedTimes, differingRowsMessage, type Repeat } from './copy/repeated-times.ts';
 export { ResultMapping, TABLES_PER_WRITE } from './copy/result-mapping.ts';
 export { isPermanent } from './write/write-errors.ts';
 export type * from './feed/feed-types.ts';

@@ -107,7 +107,6 @@ export type SqlResult =
       readonly discarded?: number;
       /** The id under which a `delete` or `update` can be undone. */
       readonly changeId?: number;
-      readonly repeatsTimeOf?: string;
       /** A risk that the statement leaves, and its remedy. */
       readonly warning?: string;
       /**

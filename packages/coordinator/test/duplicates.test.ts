@@ -216,8 +216,12 @@ test('insert … select counts what it discards, and can fill a column', async (
     [7, 7, null],
     [8, 8, null],
   ]);
-  const repeating = 'insert into t2 (ts, a) select timetruncate(ts, 1s), a from t1';
-  expect(await run(server, repeating)).toMatchObject({ rows: 1, discarded: 1 });
+  const repeating = 'into t2 (ts, a) select timetruncate(ts, 1s), a from t1';
+  await expect(run(server, `insert ${repeating}`)).rejects.toThrow('rows would become one');
+  expect(await run(server, `insert or ignore ${repeating}`)).toMatchObject({
+    rows: 1,
+    discarded: 1,
+  });
   await server.close();
 });
 

@@ -105,7 +105,7 @@ test('overwriting erases with null, and leaves what a line or a later header omi
 test('a column of milliseconds is named as the cause of repeats, and then used', async () => {
   const file = 'Date,Time,Millitm,v\n2024-03-01,00:00:00,5,1\n2024-03-01,00:00:00,500,2';
   expect(await preview('fast', file, { create: 'yes' })).toMatchObject({
-    repeated: 1,
+    refused: 1,
     notes: [expect.stringContaining("set time='date,time,millitm'")],
   });
   await load('fast', file, { create: 'yes', time: 'date,time,millitm' });
@@ -113,6 +113,17 @@ test('a column of milliseconds is named as the cause of repeats, and then used',
     [T + 5, 1],
     [T + 500, 2],
   ]);
+});
+
+test('a row that meets another only because its time is cut is refused', async () => {
+  await run('create table coarse (ts timestamp, v int)');
+  const times = ['0001', '0002', '00010', '0011'];
+  const file = `ts,v\n${times.map((digits) => `2024-03-01 00:00:00.${digits},1`).join('\n')}`;
+  expect(await load('coarse', file)).toMatchObject({
+    written: 2,
+    repeated: 1,
+    refusedRows: [{ line: 3, reason: expect.stringContaining("precision 'ns'") }],
+  });
 });
 
 test('rows and tables that the server refuses are listed by line, and the others are stored', async () => {

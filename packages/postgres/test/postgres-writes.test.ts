@@ -184,16 +184,22 @@ describe('copy', () => {
     ]);
   });
 
-  test('warns of a timestamp that a later batch repeats', async () => {
+  test('refuses different rows of one time, like insert, unless a rule chooses one', async () => {
     await client.query('create table devices (ts timestamp, device int)');
     const linesOf = (device: number): string =>
       Array.from({ length: 5000 }, (_, i) => `${1704067200000000 + i},${device}\n`).join('');
-    const notices: unknown[] = [];
-    client.on('notice', ({ message }) => notices.push(message));
-    await copy('copy devices from stdin csv', linesOf(1));
-    expect(notices).toEqual([]);
-    await copy('copy devices from stdin csv', linesOf(1) + linesOf(2));
-    expect(notices).toEqual([expect.stringMatching(/"devices" have the same timestamp.*tags/u)]);
+    await copy('copy devices from stdin csv', linesOf(1) + linesOf(1));
+    await expect(copy('copy devices from stdin csv', linesOf(1) + linesOf(2))).rejects.toThrow(
+      /different rows for "devices" have the same timestamp.*tags.*on conflict.*first 4096 rows/u,
+    );
+    const insert = "insert into devices values ('2024-02-01', 3), ('2024-02-01', 4)";
+    await expect(client.query(insert)).rejects.toHaveProperty('code', '23505');
+    const select = "insert into devices select cast('2024-02-01' as timestamp), device from";
+    const union = '(select 5 as device union all select 6) as both_devices';
+    await expect(client.query(`${select} ${union}`)).rejects.toThrow('different rows');
+    expect(await rows('select count(*), max(device) from devices')).toEqual([['5000', '1']]);
+    await client.query(`${insert} on conflict do nothing`);
+    expect(await rows('select max(device) from devices')).toEqual([['3']]);
   });
 
   test('names the invalid value, and counts the rows that stay', async () => {

@@ -103,15 +103,15 @@ test('joined gzip files are read whole; a cut one, or one that expands too far, 
   expect(await rows('select v from csv.packed')).toEqual([[3], [4]]);
 });
 
-test('a file with many devices: repeats are reported, and tags keep every row', async () => {
+test('a file with many devices: different rows of one time are refused, and tags keep every row', async () => {
   const file = save(
     'many.csv',
     'Time;Site;Device;V\n',
     ...['n;1;1,5', 'n;2;2,5', 's;1;'].map((row) => `13.01.2024 08:00;${row}\n`),
   );
   const flat = await shell(`insert into csv.flat file '${file}' with (create='yes')`);
-  expect(flat.out).toContain('Query OK, 1 of 3 row(s)');
-  expect(flat.err).toContain('3 row(s) read, 1 written, 2 repeated, 0 refused');
+  expect(flat.err).toContain("set tags='<column>'");
+  expect(flat.err).toContain('3 row(s) read, 1 written, 0 repeated, 2 refused');
   const sql = `insert into csv.many file '${file}' with (tags='site,device', types='device int, v float')`;
   expect((await shell(`${sql}; insert into csv.many file '${file}'`)).out).toMatch(
     /3 of 3 row[^]*0 of 3 row/,
@@ -158,8 +158,7 @@ test('rows that repeat a time only late in a file fail the import, with advice t
   const file = save('frozen.csv', 'Stamp,CO2,Analyzer_DateTime\n', lines.join(''));
   const { err, status } = await shell(`insert into csv.frozen file '${file}' with (create='yes')`);
   expect(err).toContain("import into a new table: with (time='stamp')");
-  expect(err).toContain('1000 of 9000 row(s) repeat a time, but differ in stamp');
-  expect(err).not.toContain('tags=');
+  expect(err).toContain('1000 of 9000 row(s) were refused');
   expect(status).toBe(1);
   const kept = await shell(`insert into csv.kept file '${file}' with (create='yes', time='stamp')`);
   expect(kept.out).toContain('9000 of 9000 row(s)');

@@ -3,6 +3,7 @@
  * timestamp. The database's `update` option resolves duplicate timestamps within a write, as it
  * does between writes.
  */
+import type { Precision } from '../types/schema.ts';
 import { FIRST_VALUES } from './duplicate-rule.ts';
 
 /** For each row, the row of the same table and timestamp that fills in its NULLs, or -1. */
@@ -88,4 +89,9 @@ export function mergedOrder(
     merged[at] = row;
   }
   return merged;
+}
+
+/** Why a row is refused that meets another of its request only because their times were cut. */
+export function cutTimeReason(precision: Precision): string {
+  return `cut to the database's precision '${precision}', its time is that of another row of its table: write to a database with precision 'ns', or add a tag that tells the rows apart`;
 }

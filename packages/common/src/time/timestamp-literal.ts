@@ -71,6 +71,12 @@ const encoder = new TextEncoder();
 /** The parts of the last literal: its whole seconds in epoch ms, and its fraction in ticks. */
 let wholeMs = 0;
 let fractionTicks = 0;
+let cutNanoseconds = 0;
+
+/** The nanoseconds that the last valid literal had beyond the precision. */
+export function cutNanosecondsOfLiteral(): number {
+  return cutNanoseconds;
+}
 
 /** The read position. One object is reused, since parsing never suspends. */
 interface Cursor {
@@ -85,6 +91,7 @@ function readTimestamp(c: Cursor, precision: Precision, zone: TimeZone): number 
   if (local !== local) return NaN;
   const digits = precision === 'ms' ? 3 : precision === 'us' ? 6 : 9;
   let fraction = 0;
+  cutNanoseconds = 0;
   if (peek(c) === DOT || peek(c) === COLON) {
     c.at++;
     fraction = readFraction(c, digits);
@@ -153,6 +160,9 @@ function readField(c: Cursor, most: number): number {
   return c.at === start ? NaN : value;
 }
 
+/** What each digit of a fraction is worth. */
+const DIGIT_NANOSECONDS = [1e8, 1e7, 1e6, 1e5, 1e4, 1e3, 100, 10, 1];
+
 /**
  * Reads one or more digits, truncated or padded to `digits` places. Returns NaN if there is none.
  */
@@ -163,6 +173,7 @@ function readFraction(c: Cursor, digits: number): number {
     const digit = c.bytes[c.at]! - ZERO;
     if (digit < 0 || digit > 9) break;
     if (count < digits) value = value * 10 + digit;
+    else if (count < 9) cutNanoseconds += digit * DIGIT_NANOSECONDS[count]!;
     count++;
   }
   if (count === 0) return NaN;

@@ -43,9 +43,9 @@ export const importEn = {
   discarded: (rows: string) =>
     `${rowsText(rows)} ${rows === '1' ? 'was' : 'were'} discarded because the table has those times already. To replace the stored values, set the option overwrite to yes and write again.`,
   repeated: (rows: string) =>
-    `${rowsText(rows)} ${rows === '1' ? 'has' : 'have'} the same time as an earlier row, and a table keeps only one. If the file has several devices, import it into a new table and mark the columns that identify them as tags.`,
-  repeatedApart: (rows: string, option: string) =>
-    `${rowsText(rows)} ${rows === '1' ? 'has' : 'have'} the same time as an earlier row, and a table keeps only one. Another time tells them apart. To keep them, set the option time to ${option} and import into a new table.`,
+    `${rowsText(rows)} ${rows === '1' ? 'has' : 'have'} the same time as an earlier row, and a table keeps only one.`,
+  repeatedApart: (option: string) =>
+    `Another time tells the rows of one time apart. To keep them, set the option time to ${option} and import into a new table.`,
   line: (line: number, reason: string) => `Line ${line}: ${reason}`,
   preview: 'First rows',
   programs: 'From a program',
@@ -101,10 +101,9 @@ export const importZh: typeof importEn = {
   found: (rows, bad) => `可写入 ${rows} 行。${bad === '0' ? '' : `无法写入：${bad} 行。`}`,
   discarded: (rows) =>
     `${rows} 行因表中已有相同时间而被丢弃。要替换已存的值，请把选项 overwrite 设为 yes 后重新写入。`,
-  repeated: (rows) =>
-    `有 ${rows} 行与前面的行时间相同，而一张表对每个时间只保留一行。如果文件包含多台设备，请导入新表，并把区分设备的列设为标签。`,
-  repeatedApart: (rows, option) =>
-    `有 ${rows} 行与前面的行时间相同，而一张表对每个时间只保留一行。另一个时间可以区分这些行。要保留它们，请把选项 time 设为 ${option}，并导入新表。`,
+  repeated: (rows) => `有 ${rows} 行与前面的行时间相同，而一张表对每个时间只保留一行。`,
+  repeatedApart: (option) =>
+    `另一个时间可以区分时间相同的行。要保留它们，请把选项 time 设为 ${option}，并导入新表。`,
   line: (line, reason) => `第 ${line} 行：${reason}`,
   preview: '前几行',
   programs: '从程序写入',

@@ -13,6 +13,7 @@ import {
   decodeOwnBatch,
   encodeBatch,
   invalidOperation,
+  isPostgresDialect,
   rowBytes,
   withWarnings,
   type Account,
@@ -33,7 +34,7 @@ import { findExactNames } from '../catalog/exact-names.ts';
 import { lookUpSelect, type LookedUpSelect } from '../select/look-up-select.ts';
 import { executeSelect, type SelectEnvironment } from '../select/select.ts';
 import type { RowWriter } from '../write/tables/row-writer.ts';
-import { RepeatedTimes } from './repeated-times.ts';
+import { RepeatedTimes, differingRowsMessage } from './repeated-times.ts';
 import { ResultMapping, TABLES_PER_WRITE } from './result-mapping.ts';
 import { inserted, type Inserted } from '../write/inserted.ts';
 
@@ -124,9 +125,7 @@ class PendingWrites {
   }
 
   get result(): Inserted {
-    const result = inserted(this.#acceptedRows, this.#discardedRows);
-    const repeatsTimeOf = this.#times.finish();
-    return repeatsTimeOf === undefined ? result : { ...result, repeatsTimeOf };
+    return inserted(this.#acceptedRows, this.#discardedRows);
   }
 
   get isFull(): boolean {
@@ -137,7 +136,10 @@ class PendingWrites {
     );
   }
 
+  /** Throws TaosError if a row differs from an earlier one of its table and time. */
   add(set: RowSet, bytes: number): void {
+    // A statement with a rule has said what is to become of duplicates.
+    if (this.#statement.rule === undefined) this.#refuseDifferingRows(set);
     this.#sets.push(set);
     this.#bytes += bytes;
     this.#rows += set.batch.rows;
@@ -160,9 +162,6 @@ class PendingWrites {
       this.#session,
       account,
     );
-    if (this.#statement.reportsRepeats)
-      for (const set of this.#sets)
-        this.#times.addStreamed(set, this.#table.schema.columns[0]!.name);
     this.warning ??= written.warning;
     this.#acceptedRows += written.rows;
     this.#discardedRows += written.discarded ?? 0;
@@ -170,6 +169,15 @@ class PendingWrites {
     this.#sets = [];
     this.#bytes = 0;
     this.#names.clear();
+  }
+
+  #refuseDifferingRows(set: RowSet): void {
+    const repeat = this.#times.add(set, this.#table.schema.columns[0]!.name);
+    if (repeat?.differs !== true) return;
+    const rules = isPostgresDialect(this.#session.dialect)
+      ? 'on conflict do nothing'
+      : 'insert or ignore, or insert or replace';
+    throw invalidOperation('rows would become one', differingRowsMessage(repeat.table, rules));
   }
 
   /**

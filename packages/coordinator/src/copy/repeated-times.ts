@@ -1,81 +1,162 @@
-import { tableKey } from '@tdnode/common';
+import {
+  digestBytes,
+  digestNumber,
+  digestText,
+  digestWord,
+  isNullString,
+  vectorValue,
+  type F64Vector,
+  type I64Vector,
+  type Vector,
+} from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
 
-/** Bounds the memory to a few megabytes, and the sorting to a few time slices. */
-const PART_ROWS = 131_072;
-/** The memory of a run, as a number of rows. */
-const RUN_ROWS = 32;
-
-type Times = Float64Array | BigInt64Array;
-
-/** The times that a statement has written to one table. */
-interface TableTimes {
-  readonly name: string;
-  readonly runs: Times[];
-  latest: number | bigint;
-  isAscending: boolean;
+/** A table to which a statement writes a timestamp more than once. */
+export interface Repeat {
+  readonly table: string;
+  /** Whether the rows have different values, so that one of them would be lost. */
+  readonly differs: boolean;
 }
 
-/** Finds a table to which one statement writes a timestamp more than once. */
+/** The fields of a slot: two independent digests of a row's table and time, and one of its values. */
+const [PLACE, CHECK, VALUES] = [0, 1, 2];
+const FIELDS = 3;
+/** `CHECK` is never this in a used slot. */
+const FREE = 0;
+const FIRST_SLOTS = 64;
+/** Bounds the memory to 6 MiB. At most half of the slots are used. */
+const MAX_SLOTS = 1 << 19;
+const [PLACE_SEED, CHECK_SEED] = [0x243f6a88, 0x13198a2e];
+const TWO_32 = 2 ** 32;
+
+/**
+ * Finds rows of one statement that have the same table and timestamp. It remembers the first 262,144
+ * rows. From then on it keeps the recent ones and an even sample of all others, which still shows a
+ * second device whose rows follow those of the first.
+ */
 export class RepeatedTimes {
-  readonly #tables = new Map<string, TableTimes>();
+  #slots = new Int32Array(FIRST_SLOTS * FIELDS);
   #rows = 0;
-  #found: string | undefined;
+  /** A row belongs to the sample if its `CHECK` has none of these bits. */
+  #sampleMask = 0;
+  #values = new Int32Array(0);
 
-  /** `time` names the tables' first column. */
-  add({ db, tables, columns, batch }: RowSet, time: string): void {
-    const vector = batch.columns[columns.findIndex(({ name }) => name === time)]!;
-    if (this.#found !== undefined || vector.kind === 'str') return;
-    let from = 0;
+  /** Returns a repeat among these rows, preferring one that differs. `time` names the first column. */
+  add(set: RowSet, time: string): Repeat | undefined {
+    const { db, tables, columns, batch } = set;
+    const times = batch.columns[columns.findIndex(({ name }) => name === time)]!;
+    if (times.kind === 'str') return undefined;
+    const values = this.#digestValues(set, times);
+    const halves = halvesOf(times);
+    let repeat: Repeat | undefined;
+    let row = 0;
     for (const { name, rows } of tables) {
-      this.#addRun(db, name, vector.data.slice(from, from + rows));
-      from += rows;
+      const tablePlace = digestText(digestText(PLACE_SEED, db), name);
+      const tableCheck = digestText(digestText(CHECK_SEED, db), name);
+      for (const end = row + rows; row < end; row++) {
+        const high =
+          times.kind === 'f64' ? Math.floor(times.data[row]! / TWO_32) : halves[row * 2 + 1]!;
+        const low = times.kind === 'f64' ? times.data[row]! - high * TWO_32 : halves[row * 2]!;
+        const place = digestWord(digestWord(tablePlace, high), low);
+        const check = digestWord(digestWord(tableCheck, low), high) || 1;
+        const earlier = this.#remember(place, check, values[row]!);
+        if (earlier < 0) continue;
+        if (this.#slots[earlier + VALUES] !== values[row]) return { table: name, differs: true };
+        repeat ??= { table: name, differs: false };
+      }
     }
+    return repeat;
   }
 
-  /** Like `add`, for a statement without a limit on its rows. Those that are far apart are not compared. */
-  addStreamed(set: RowSet, time: string): void {
-    if (this.#rows >= PART_ROWS) this.finish();
-    this.add(set, time);
+  /** A sum over the columns, so that their order and their NULLs do not count. */
+  #digestValues({ columns, batch }: RowSet, times: Vector): Int32Array {
+    if (this.#values.length < batch.rows) this.#values = new Int32Array(batch.rows);
+    const values = this.#values.subarray(0, batch.rows).fill(0);
+    for (const [i, vector] of batch.columns.entries())
+      if (vector !== times) addColumn(values, vector, digestText(0, columns[i]!.name ?? String(i)));
+    return values;
   }
 
-  /** The name of such a table, if there is one. */
-  finish(): string | undefined {
-    for (const { name, runs, isAscending } of this.#tables.values())
-      if (this.#found === undefined && !isAscending && hasRepeat(runs)) this.#found = name;
-    this.#tables.clear();
+  /** Returns the slot of an earlier row with this table and time. Without one, stores the row and returns -1. */
+  #remember(place: number, check: number, values: number): number {
+    const slots = this.#slots;
+    const mask = slots.length / FIELDS - 1;
+    let slot = (place ^ (place >>> 15)) & mask;
+    for (; slots[slot * FIELDS + CHECK] !== FREE; slot = (slot + 1) & mask) {
+      const at = slot * FIELDS;
+      if (slots[at + CHECK] === check && slots[at + PLACE] === place) return at;
+    }
+    slots[slot * FIELDS + PLACE] = place;
+    slots[slot * FIELDS + CHECK] = check;
+    slots[slot * FIELDS + VALUES] = values;
+    if (++this.#rows * 2 > mask + 1) this.#makeRoom(mask + 1);
+    return -1;
+  }
+
+  #makeRoom(slots: number): void {
+    if (slots < MAX_SLOTS) return this.#rebuild(Math.min(MAX_SLOTS, slots * 8), 0);
+    this.#sampleMask ||= 0b11;
+    this.#rebuild(slots, this.#sampleMask);
+    // The sample may take a quarter of the room, so that the next rebuild is far away.
+    if (this.#rows * 8 > slots) this.#sampleMask = this.#sampleMask * 2 + 1;
+  }
+
+  #rebuild(slots: number, sampleMask: number): void {
+    const old = this.#slots;
+    this.#slots = new Int32Array(slots * FIELDS);
     this.#rows = 0;
-    return this.#found;
-  }
-
-  #addRun(db: string, name: string, run: Times): void {
-    const key = tableKey(db, name);
-    let table = this.#tables.get(key);
-    if (table === undefined) {
-      table = { name, runs: [], latest: -Infinity, isAscending: true };
-      this.#tables.set(key, table);
+    for (let at = 0; at < old.length; at += FIELDS) {
+      const check = old[at + CHECK]!;
+      if (check !== FREE && (check & sampleMask) === 0)
+        this.#remember(old[at + PLACE]!, check, old[at + VALUES]!);
     }
-    table.isAscending &&= run[0]! > table.latest && ascends(run);
-    table.latest = run.at(-1)!;
-    table.runs.push(run);
-    this.#rows += run.length + RUN_ROWS;
   }
 }
 
-function ascends(times: Times): boolean {
-  for (let row = 1; row < times.length; row++) if (times[row]! <= times[row - 1]!) return false;
-  return true;
+/** The error message for rows that differ, with the ways to store them. `rules` names the statements that choose one. */
+export function differingRowsMessage(table: string, rules: string): string {
+  return `different rows for "${table}" have the same timestamp, and a table keeps only one: declare the columns that name their source as tags, as in create table … (ts timestamp, v double) tags (device varchar(32)); use a database with a finer precision if their times were cut; or choose one row with ${rules}`;
 }
 
-function hasRepeat(runs: readonly Times[]): boolean {
-  const length = runs.reduce((sum, run) => sum + run.length, 0);
-  const isWide = runs.some((run) => run instanceof BigInt64Array);
-  const all = isWide ? new BigInt64Array(length) : new Float64Array(length);
-  let at = 0;
-  for (const run of runs) {
-    if (all instanceof Float64Array) all.set(run as Float64Array, at);
-    else all.set(run instanceof BigInt64Array ? run : Array.from(run, BigInt), at);
-    at += run.length;
+function addColumn(digests: Int32Array, vector: Vector, seed: number): void {
+  switch (vector.kind) {
+    case 'f64': {
+      const { data } = vector;
+      for (let row = 0; row < digests.length; row++)
+        if (!Number.isNaN(data[row])) digests[row]! += finished(digestNumber(seed, data[row]!));
+      return;
+    }
+    case 'i64':
+      return addWideColumn(digests, vector, seed);
+    case 'str': {
+      const { bytes, offsets } = vector;
+      for (let row = 0; row < digests.length; row++)
+        if (!isNullString(vector, row))
+          digests[row]! += finished(digestBytes(seed, bytes, offsets[row]!, offsets[row + 1]!));
+    }
   }
-  return !ascends(all.sort());
+}
+
+/** A small integer gets the digest of its double, since another batch may hold it as one. */
+function addWideColumn(digests: Int32Array, vector: I64Vector, seed: number): void {
+  const halves = halvesOf(vector);
+  for (let row = 0; row < digests.length; row++) {
+    const low = halves[row * 2]!;
+    const high = halves[row * 2 + 1]!;
+    const value = (vector.unsigned ? high >>> 0 : high) * TWO_32 + (low >>> 0);
+    const mayBeNull = low === 0 || low === -1;
+    if (Number.isSafeInteger(value)) digests[row]! += finished(digestNumber(seed, value));
+    else if (!mayBeNull || vectorValue(vector, row) !== null)
+      digests[row]! += finished(digestWord(digestWord(seed, low), high));
+  }
+}
+
+/** Mixes once more, so that values which two columns exchange do not cancel out in the sum. */
+function finished(digest: number): number {
+  return Math.imul(digest ^ (digest >>> 16), 0x85ebca6b);
+}
+
+/** The low and high 32 bits of each value. */
+function halvesOf({ data }: F64Vector | I64Vector): Int32Array {
+  return new Int32Array(data.buffer, data.byteOffset, data.length * 2);
 }

@@ -4,8 +4,6 @@ export interface Inserted {
   readonly rows: number;
   /** Rows that `rows` leaves out because their timestamps were taken; omitted if there are none. */
   readonly discarded?: number;
-  /** For `reportsRepeats`, a table to which the statement wrote a timestamp more than once. */
-  readonly repeatsTimeOf?: string;
   readonly warning?: string;
 }
 

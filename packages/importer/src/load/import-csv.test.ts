@@ -150,7 +150,7 @@ test('bad rows are refused by line, by the importer or the server; the others ar
   const onInsert = (sql: string) => {
     if (sql.includes('old')) throw new TaosError(ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE);
   };
-  const file = `ts,v,s\nnever,1,a\n1,1,"two\nlines"\n2,x,a\n3,1,a,b\n4,1,"a" b\n5,1,old\n1,2,again\n6,1,ok\n`;
+  const file = `ts,v,s\nnever,1,a\n1,1,"two\nlines"\n2,x,a\n3,1,a,b\n4,1,"a" b\n5,1,old\n1,1,"two\nlines"\n6,1,ok\n`;
   const result = await load(file, { onInsert });
   expect(result).toMatchObject({
     read: 8,
@@ -166,7 +166,7 @@ test('bad rows are refused by line, by the importer or the server; the others ar
     '7 a quote is not closed, or ',
     '8 Timestamp data out of rang',
   ]);
-  expect(result.rows).toBe("(1,1,'two\nlines')(1,2,'again')(6,1,'ok')");
+  expect(result.rows).toBe("(1,1,'two\nlines')(1,1,'two\nlines')(6,1,'ok')");
 });
 
 test('a long file goes in bounded statements; a failure says how far it got', async () => {
@@ -212,15 +212,15 @@ test('types are guessed from the whole file, and can be overridden', async () =>
 test('devices become child tables whose names depend only on the tags', async () => {
   const file = `ts,sensor,v\n${T},Pump 1,1\n${T},pump-1,2\n${T},Pump 1,3\n`;
   const { job } = setUp(file, { schema: null });
-  expect(await previewCsv(job, 100)).toMatchObject({ written: 1, repeated: 2, isWhole: true });
+  expect(await previewCsv(job, 100)).toMatchObject({ written: 1, refused: 2, isWhole: true });
   const result = await load(file, { schema: null, options: { tags: 'sensor' } });
   const [a, b] = ["'Pump 1'", "'pump-1'"].map((tag) => childTableName('t', [['sensor', tag]]));
   expect(a).toBe('t_pump_1_8b97277054adfc2a');
   expect(b).not.toBe(a);
-  expect(result).toMatchObject({ written: 2, repeated: 1 });
+  expect(result).toMatchObject({ written: 2, refused: 1 });
   expect(result.statements).toEqual([
     'create table if not exists d.t (ts timestamp, v bigint) tags (sensor binary(16))',
-    `insert into /*+ by_tags */ d.${a} using d.t (sensor) tags ('Pump 1') (ts,v) values (${MS},1)(${MS},3)` +
+    `insert into /*+ by_tags */ d.${a} using d.t (sensor) tags ('Pump 1') (ts,v) values (${MS},1)` +
       ` /*+ by_tags */ d.${b} using d.t (sensor) tags ('pump-1') (ts,v) values (${MS},2)`,
   ]);
 });
@@ -237,7 +237,9 @@ test('tbname names the child tables, whose tags must not change', async () => {
 test('repeats are found in any order, and beyond the memory for them in ordered tables', () => {
   const finder = new RepeatFinder();
   const [a, b] = [finder.addTable(), finder.addTable()];
-  expect([5, 1, 3, 3, 1, 2].map((ms) => finder.isRepeat(a, ms, 0))).toEqual([
+  const isRepeat = (table: typeof a, ms: number, nanos: number): boolean =>
+    finder.add(table, { ms, nanos, cutDigits: '', values: [] }) === 'copy';
+  expect([5, 1, 3, 3, 1, 2].map((ms) => isRepeat(a, ms, 0))).toEqual([
     false,
     false,
     false,
@@ -245,9 +247,9 @@ test('repeats are found in any order, and beyond the memory for them in ordered 
     true,
     false,
   ]);
-  expect([finder.isRepeat(a, 3, 1), finder.isRepeat(b, 3, 0)]).toEqual([false, false]);
+  expect([isRepeat(a, 3, 1), isRepeat(b, 3, 0)]).toEqual([false, false]);
   let repeats = 0;
-  for (let i = 0; i < 2_400_000; i++) repeats += Number(finder.isRepeat(b, MS + (i >> 1), 0));
+  for (let i = 0; i < 2_400_000; i++) repeats += Number(isRepeat(b, MS + (i >> 1), 0));
   expect([repeats, finder.isExact]).toEqual([1_200_000, true]);
-  expect([finder.isRepeat(a, 4, 0), finder.isExact]).toEqual([false, false]);
+  expect([isRepeat(a, 4, 0), finder.isExact]).toEqual([false, false]);
 });

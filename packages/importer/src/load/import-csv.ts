@@ -21,10 +21,10 @@ export interface ImportSummary {
   readonly written: number;
   /** Rows whose timestamps the table had before, and kept. A preview does not find them. */
   readonly discarded: number;
-  /** Rows with the table and timestamp of an earlier row; the database's `update` option decides which one stays. */
+  /** Rows with the table and timestamp of an earlier row, that lose no value or follow the option `overwrite`. */
   readonly repeated: number;
   readonly firstRepeatedLine: number | undefined;
-  /** Set if other columns of times tell the repeated rows apart, and no column of devices does. */
+  /** Set if other columns of times tell the rows of one time apart, and no column of devices does. */
   readonly betterTime: BetterTime | undefined;
   readonly refused: number;
   /** The first of the refused rows. */
@@ -60,6 +60,8 @@ interface Pass {
 
 const DEFAULT_MAX_ERRORS = 1000;
 const PREVIEW_ROWS = 8;
+/** The value of `update` under which the rows of one time fill in each other's NULLs. */
+const MERGE = 2;
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
@@ -72,9 +74,9 @@ export async function importCsv(job: ImportJob): Promise<ImportSummary> {
     if (plan.databaseStatement !== undefined)
       await job.database.createDatabase(plan.databaseStatement);
     for (const sql of plan.statements) await job.database.execute(sql);
-    const pass = passOver(job, plan, tally, false);
-    const keepsFirst = (await optionsOf(job.database, job.target.db))?.update === 0;
-    const writer = new BatchWriter(job, plan, keepsFirst, tally);
+    const update = await updateOf(job);
+    const pass = passOver(job, plan, tally, { isPreview: false, update });
+    const writer = new BatchWriter(job, plan, update === 0, tally);
     const failure = await writeRows(pass, writer);
     const summary = summaryOf(plan, tally, pass);
     return failure === undefined
@@ -85,8 +87,18 @@ export async function importCsv(job: ImportJob): Promise<ImportSummary> {
   }
 }
 
-function passOver(job: ImportJob, plan: ImportPlan, tally: Tally, isPreview: boolean): Pass {
-  const sequencer = new RowSequencer(plan, job, tally);
+/** The database's option `update`, or the usual one if the database is still to be created. */
+async function updateOf({ database, target }: ImportJob): Promise<number> {
+  return (await optionsOf(database, target.db))?.update ?? MERGE;
+}
+
+function passOver(
+  job: ImportJob,
+  plan: ImportPlan,
+  tally: Tally,
+  { isPreview, update }: { readonly isPreview: boolean; readonly update: number },
+): Pass {
+  const sequencer = new RowSequencer(plan, job, tally, update === MERGE);
   return { job, plan, tally, sequencer, widener: new ColumnWidener(job, plan, isPreview) };
 }
 
@@ -137,11 +149,13 @@ async function writeRows(
 
 /** Analyzes about the first `maxRows` rows and writes nothing. Limits that only the server knows are not checked. */
 export async function previewCsv(job: ImportJob, maxRows: number): Promise<ImportPreview> {
+  const update = await updateOf(job);
   const plan = await planImport(job, maxRows);
   const { file, fileColumns, columns } = plan;
   const tally = new Tally(Infinity);
   const firstRows: Row[] = [];
-  const pass = columns.length === 0 ? undefined : passOver(job, plan, tally, true);
+  const pass =
+    columns.length === 0 ? undefined : passOver(job, plan, tally, { isPreview: true, update });
   try {
     for await (const rows of pass === undefined ? [] : validRows(pass, 'check', maxRows)) {
       for (const { isRepeat, line } of rows)
@@ -216,7 +230,7 @@ function summaryOf(plan: ImportPlan, tally: Tally, pass?: Pass): ImportSummary {
 
 function notesOf({ job, plan, tally, sequencer, widener }: Pass): string[] {
   const notes = [...sequencer.notes, ...widener.notes, ...plan.columns.flatMap(conversionNotes)];
-  if (tally.repeated > 0) {
+  if (tally.repeated + sequencer.conflicts > 0) {
     const time = plan.columns.find(({ role }) => role === 'time')!;
     notes.push(...unusedMillisecondNotes(time, usedColumns(plan.fileColumns, job.options)));
   }

@@ -39,7 +39,10 @@ function sentRows(
 
 /** Throws if the file is misread. */
 async function outcomeOf(file: RandomFile): Promise<'loaded' | 'refused'> {
-  const { job, statements } = setUp(file.data, { schema: file.schema });
+  const { job, statements } = setUp(file.data, {
+    schema: file.schema,
+    options: { overwrite: 'yes' },
+  });
   const summary = await importCsv(job).catch((error: unknown) => {
     if (error instanceof ImportError) return error;
     throw error;

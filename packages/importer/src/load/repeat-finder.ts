@@ -1,7 +1,24 @@
 /**
- * Finds rows whose table already got a row with that timestamp from the same file. Memory is bounded: a hash set holds the first
- * million rows, and after those the count stays exact while each table's rows are in ascending or descending order.
+ * Finds rows whose table already got a row with that timestamp from the same file, and compares their
+ * values by a digest. Memory is bounded: a hash set holds the first million rows, and after those the
+ * result stays exact while each table's rows are in ascending or descending order.
  */
+import { digestBytes, digestNumber, digestText, digestWord } from '@tdnode/common';
+import type { Value } from '../values/converters.ts';
+
+/** What is compared of a row. */
+export interface SeenRow {
+  readonly ms: number;
+  readonly nanos: number;
+  readonly cutDigits: string;
+  readonly values: readonly (Value | undefined)[];
+}
+
+/**
+ * How a row relates to the earlier ones of its table and time. A `complement` has values only in columns
+ * where those have none, and a `conflict` has other values.
+ */
+export type Repetition = 'none' | 'copy' | 'complement' | 'conflict';
 
 /** The range of timestamps seen for one table. */
 export interface SeenTimes {
@@ -10,9 +27,17 @@ export interface SeenTimes {
   minNanos: number;
   maxMs: number;
   maxNanos: number;
+  /** The contents of the rows at both ends, at `MIN_CONTENT` and `MAX_CONTENT`. */
+  readonly ends: Int32Array;
 }
 
 const MAX_SLOTS = 1 << 21;
+/** A row's content is the digest of its values, and a bit for each column that has one. */
+const [DIGEST, FILLED] = [0, 1];
+const [MIN_CONTENT, MAX_CONTENT] = [0, 2];
+/** The fields of a slot: the table's id, which is never 0, the nanoseconds, and the content. */
+const [TABLE, NANOS, CONTENT] = [0, 1, 2];
+const FIELDS = 4;
 
 /** The timestamps of one import. */
 export class RepeatFinder {
@@ -21,38 +46,69 @@ export class RepeatFinder {
   #tables = 0;
   #count = 0;
   #ms = new Float64Array(1024);
-  /** Per slot the table's id, which is never 0, and the nanoseconds. */
-  #keys = new Int32Array(2048);
+  #slots = new Int32Array(1024 * FIELDS);
+  /** The content of the row that is being added. */
+  #digest = 0;
+  #filled = 0;
 
   /** The state of a table that has no rows yet. */
   addTable(): SeenTimes {
-    return { id: ++this.#tables, minMs: Infinity, minNanos: 0, maxMs: -Infinity, maxNanos: 0 };
+    const [id, ends] = [++this.#tables, new Int32Array(4)];
+    return { id, minMs: Infinity, minNanos: 0, maxMs: -Infinity, maxNanos: 0, ends };
   }
 
-  /** Records a row and returns whether it repeats an earlier one. */
-  isRepeat(table: SeenTimes, ms: number, nanos: number): boolean {
+  /** Records a row. */
+  add(table: SeenTimes, row: SeenRow): Repetition {
+    const { ms, nanos } = row;
+    this.#read(row);
     const afterMax = ms - table.maxMs || nanos - table.maxNanos;
     const beforeMin = table.minMs - ms || table.minNanos - nanos;
-    if (afterMax === 0 || beforeMin === 0) return true;
     if (afterMax > 0) {
       table.maxMs = ms;
       table.maxNanos = nanos;
+      this.#store(table.ends, MAX_CONTENT);
     }
     if (beforeMin > 0) {
       table.minMs = ms;
       table.minNanos = nanos;
+      this.#store(table.ends, MIN_CONTENT);
     }
-    const isOutside = afterMax > 0 || beforeMin > 0;
     const isFull = this.#count * 2 >= MAX_SLOTS;
-    if (isFull && isOutside) return false;
+    if (isFull && (afterMax > 0 || beforeMin > 0)) return 'none';
     const slot = this.#slotOf(table.id, ms, nanos);
-    if (this.#keys[slot * 2] !== 0) return true;
+    if (this.#slots[slot * FIELDS + TABLE] !== 0)
+      return this.#compare(this.#slots, slot * FIELDS + CONTENT);
+    if (afterMax === 0) return this.#compare(table.ends, MAX_CONTENT);
+    if (beforeMin === 0) return this.#compare(table.ends, MIN_CONTENT);
     if (isFull) this.isExact = false;
-    else {
-      this.#put(slot, table.id, ms, nanos);
-      if (++this.#count * 2 > this.#ms.length) this.#grow();
+    else this.#put(slot, table.id, row);
+    return 'none';
+  }
+
+  #read({ values, cutDigits }: SeenRow): void {
+    let digest = digestText(0, cutDigits);
+    let filled = 0;
+    for (let column = 0; column < values.length; column++) {
+      const value = values[column];
+      if (value === null || value === undefined) continue;
+      digest = digestValue(digestWord(digest, column), value);
+      // Columns from the 33rd on share bits, which can only turn a complement into a conflict.
+      filled |= 1 << column;
     }
-    return false;
+    this.#digest = digest;
+    this.#filled = filled;
+  }
+
+  #store(contents: Int32Array, at: number): void {
+    contents[at + DIGEST] = this.#digest;
+    contents[at + FILLED] = this.#filled;
+  }
+
+  #compare(contents: Int32Array, at: number): Repetition {
+    if (contents[at + DIGEST] === this.#digest) return 'copy';
+    if ((contents[at + FILLED]! & this.#filled) !== 0) return 'conflict';
+    contents[at + FILLED]! |= this.#filled;
+    return 'complement';
   }
 
   /** The slot that holds this row, or the free one where it belongs. */
@@ -63,29 +119,40 @@ export class RepeatFinder {
       0x9e3779b1,
     );
     for (let slot = (mixed ^ (mixed >>> 15)) & mask; ; slot = (slot + 1) & mask) {
-      const found = this.#keys[slot * 2];
+      const found = this.#slots[slot * FIELDS + TABLE];
       if (
         found === 0 ||
-        (found === id && this.#ms[slot] === ms && this.#keys[slot * 2 + 1] === nanos)
+        (found === id && this.#ms[slot] === ms && this.#slots[slot * FIELDS + NANOS] === nanos)
       )
         return slot;
     }
   }
 
-  #put(slot: number, id: number, ms: number, nanos: number): void {
+  #put(slot: number, id: number, { ms, nanos }: SeenRow): void {
     this.#ms[slot] = ms;
-    this.#keys[slot * 2] = id;
-    this.#keys[slot * 2 + 1] = nanos;
+    this.#slots[slot * FIELDS + TABLE] = id;
+    this.#slots[slot * FIELDS + NANOS] = nanos;
+    this.#store(this.#slots, slot * FIELDS + CONTENT);
+    if (++this.#count * 2 > this.#ms.length) this.#grow();
   }
 
   #grow(): void {
-    const [times, keys] = [this.#ms, this.#keys];
+    const [times, slots] = [this.#ms, this.#slots];
     this.#ms = new Float64Array(times.length * 2);
-    this.#keys = new Int32Array(keys.length * 2);
-    for (let slot = 0; slot < times.length; slot++) {
-      const id = keys[slot * 2]!;
-      const nanos = keys[slot * 2 + 1]!;
-      if (id !== 0) this.#put(this.#slotOf(id, times[slot]!, nanos), id, times[slot]!, nanos);
+    this.#slots = new Int32Array(slots.length * 2);
+    for (let old = 0; old < times.length; old++) {
+      const at = old * FIELDS;
+      if (slots[at + TABLE] === 0) continue;
+      const slot = this.#slotOf(slots[at + TABLE]!, times[old]!, slots[at + NANOS]!);
+      this.#ms[slot] = times[old]!;
+      for (let field = 0; field < FIELDS; field++)
+        this.#slots[slot * FIELDS + field] = slots[at + field]!;
     }
   }
+}
+
+function digestValue(digest: number, value: NonNullable<Value>): number {
+  if (typeof value === 'number') return digestNumber(digest, value);
+  if (value instanceof Uint8Array) return digestBytes(digest, value, 0, value.length);
+  return digestText(digest, String(value));
 }

@@ -6,12 +6,10 @@ import type { CsvRecord } from '../read/record-reader.ts';
 import { detached } from './record-values.ts';
 import type { Row } from './row-converter.ts';
 
-/** Another choice of the timestamp, which would have kept the rows that were lost as repeats. */
+/** Another choice of the timestamp, which would have kept the rows that were refused for their times. */
 export interface BetterTime {
   /** The value for the option `time`. */
   readonly option: string;
-  /** Many rows repeat only after the sample, so the choice of the time did not foresee their loss. */
-  readonly isUnforeseen: boolean;
 }
 
 /** The number of recent rows that are remembered, as a multiple of the sample's rows. */
@@ -21,13 +19,6 @@ const RECENT_SAMPLES = 2;
  * hundred examined repeats cover any file.
  */
 const SPACING = 1 / 32;
-/**
- * `isUnforeseen` is set if the unexpected repeats reach this share of all rows. That threshold is
- * kept between `MIN_LOST` and `MAX_LOST` rows.
- */
-const LOST_SHARE = 0.01;
-const MIN_LOST = 10;
-const MAX_LOST = 1000;
 
 /**
  * Detects during an import that the chosen timestamp loses rows which another column would keep.
@@ -47,9 +38,7 @@ export class RepeatWatch {
   #slot = -1;
   /** By line. */
   readonly #examined = new Map<number, CsvRecord>();
-  #rows = 0;
   #repeats = 0;
-  #repeatsInSample = 0;
   #nextExamined = 1;
 
   private constructor(
@@ -85,7 +74,6 @@ export class RepeatWatch {
 
   /** Remembers a valid row. */
   add(record: CsvRecord, { ms, destination }: Row): void {
-    this.#rows++;
     this.#slot = this.#slot + 1 < this.#ms.length ? this.#slot + 1 : this.#sample.length;
     this.#records[this.#slot] = record;
     this.#ms[this.#slot] = ms;
@@ -95,7 +83,6 @@ export class RepeatWatch {
   /** Takes an added row that repeats a time. */
   addRepeat({ line, ms, destination }: Row): void {
     this.#repeats++;
-    if (line <= (this.#sample.at(-1)?.line ?? 0)) this.#repeatsInSample++;
     if (this.#repeats < this.#nextExamined) return;
     this.#nextExamined += Math.ceil(this.#repeats * SPACING);
     // A row at a change of clocks is held back, so the newest record may be another row's. Such a
@@ -124,13 +111,7 @@ export class RepeatWatch {
         lostAtStart(rival.time) * 2 <= lostAtStart(this.#time) &&
         amongRepeats.verdict(this.#time, rival) !== 'stays',
     );
-    return better && { option: timeOption(better.time), isUnforeseen: this.#isUnforeseen() };
-  }
-
-  #isUnforeseen(): boolean {
-    const expected = (this.#rows * this.#repeatsInSample) / Math.max(1, this.#sample.length);
-    const tolerated = Math.min(MAX_LOST, Math.max(MIN_LOST, this.#rows * LOST_SHARE));
-    return this.#repeats - 2 * expected >= tolerated;
+    return better && { option: timeOption(better.time) };
   }
 
   #examine(record: CsvRecord): void {

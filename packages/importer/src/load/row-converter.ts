@@ -20,6 +20,7 @@ export interface Row {
   ms: number;
   readonly nanos: number;
   readonly shiftMs: number;
+  readonly cutDigits: string;
   readonly line: number;
   /** Once this row is written, so are all up to this line. */
   doneLine: number;
@@ -63,8 +64,19 @@ export class RowConverter {
     }
     const destination = this.destinations.of(record);
     if ('reason' in destination) return destination;
-    const { ms, nanos, shiftMs } = this.timeConverter;
-    return { destination, time, values, ms, nanos, shiftMs, line, doneLine: line, isRepeat: false };
+    const { ms, nanos, shiftMs, cutDigits } = this.timeConverter;
+    return {
+      destination,
+      time,
+      values,
+      ms,
+      nanos,
+      shiftMs,
+      cutDigits,
+      line,
+      doneLine: line,
+      isRepeat: false,
+    };
   }
 
   #timeOf(record: CsvRecord): number | bigint | BadValue {

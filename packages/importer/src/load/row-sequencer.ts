@@ -1,3 +1,4 @@
+import { cutTimeReason } from '@tdnode/common';
 import type { ImportJob, ImportPlan } from '../plan/import-plan.ts';
 import { checkRefusedLine } from '../plan/skipped-names.ts';
 import type { CsvRecord } from '../read/record-reader.ts';
@@ -26,12 +27,17 @@ export class RowSequencer {
   last: Row | undefined;
   /** Undefined if the file has no other times. */
   readonly repeatWatch: RepeatWatch | undefined;
+  /** The rows that were refused because an earlier one has their table and time. */
+  conflicts = 0;
   readonly #plan: ImportPlan;
   readonly #converter: RowConverter;
   readonly #time: TimeConverter;
   readonly #tally: Tally;
   readonly #defaultPass: 'first' | 'second' | undefined;
   readonly #mayShift: boolean;
+  /** Whether the option `overwrite` says which of two different rows stays. */
+  readonly #hasRule: boolean;
+  readonly #mergesRows: boolean;
   readonly #held = new Map<Destination, Row[]>();
   #heldBytes = 0;
   /** No row before this line is waiting. */
@@ -39,7 +45,8 @@ export class RowSequencer {
   readonly #ready: Row[] = [];
   readonly #counts = { byOrder: 0, byDefault: 0, shifted: 0 };
 
-  constructor(plan: ImportPlan, job: ImportJob, tally: Tally) {
+  /** `mergesRows`: the database has `update 2`. */
+  constructor(plan: ImportPlan, job: ImportJob, tally: Tally, mergesRows: boolean) {
     const { target, options } = job;
     this.repeatWatch = RepeatWatch.of(plan, job);
     this.#plan = plan;
@@ -50,6 +57,8 @@ export class RowSequencer {
     // hour. In its files, a time without an offset is therefore the first.
     this.#defaultPass = options.repeated_hour ?? (plan.file.hasSqlLiterals ? 'first' : undefined);
     this.#mayShift = options.skipped_hour === 'shift';
+    this.#hasRule = options.overwrite !== undefined;
+    this.#mergesRows = mergesRows;
   }
 
   /**
@@ -137,14 +146,30 @@ export class RowSequencer {
   }
 
   #emit(row: Row): void {
-    const { destination, ms, nanos } = row;
-    row.doneLine = Math.min(row.line, this.#heldSince - 1);
-    this.#ready.push(row);
-    row.isRepeat = this.#converter.destinations.repeats.isRepeat(destination.seen, ms, nanos);
-    if (row.isRepeat) this.repeatWatch?.addRepeat(row);
+    const { destination } = row;
+    // A refused row counts too: it shows that equal local times need not be an hour apart.
     destination.order.add(exactMs(row));
+    const repetition = this.#converter.destinations.repeats.add(destination.seen, row);
+    const isLoss = repetition === 'conflict' || (repetition === 'complement' && !this.#mergesRows);
+    if (isLoss && !this.#hasRule) return this.#refuseConflict(row);
+    row.doneLine = Math.min(row.line, this.#heldSince - 1);
+    row.isRepeat = repetition !== 'none';
+    this.#ready.push(row);
     if (this.first === undefined || isBefore(row, this.first)) this.first = row;
     if (this.last === undefined || isBefore(this.last, row)) this.last = row;
+  }
+
+  #refuseConflict(row: Row): void {
+    this.conflicts++;
+    this.repeatWatch?.addRepeat(row);
+    const reason =
+      this.#time.reduced > 0
+        ? cutTimeReason(this.#plan.precision)
+        : "an earlier row has the same table and time, but other values: if the file has several devices, set tags='<column>' for a new table";
+    this.#tally.refuse(
+      row.line,
+      `${reason}; overwrite='yes' keeps the last row, and 'no' the first`,
+    );
   }
 
   #refuse({ ms, shiftMs, line }: Row): void {

@@ -103,7 +103,7 @@ test.each<[string, Fields, number]>([
 ])('the rows of %s really repeat', async (header, fields, written) => {
   expect(await load(fileOf(header, fields), { schema: null })).toMatchObject({
     written,
-    repeated: ROWS - written,
+    refused: ROWS - written,
     betterTime: undefined,
     time: { columns: [header.split(',')[0]] },
   });
@@ -124,7 +124,7 @@ test("the table's name for its timestamp decides, and the summary names a better
   const schema = 'due timestamp,created_at timestamp,v int';
   expect(await load(file, { schema })).toMatchObject({
     written: 1,
-    betterTime: { option: 'created_at', isUnforeseen: false },
+    betterTime: { option: 'created_at' },
   });
   await expect(load(file, { schema, options: { time: 'created_at' } })).rejects.toThrow(
     "its timestamp is due, which cannot change; to time the rows by created_at, drop the table or import into a new one, or add ignore='due'",
@@ -144,7 +144,6 @@ test.each<[string, (row: number) => number]>([
   for (const schema of [null, 'ts timestamp,stamp timestamp,v int'])
     expect((await load(file, { schema })).betterTime).toEqual({
       option: 'stamp',
-      isUnforeseen: true,
     });
   const chosen = await load(file, { schema: null, options: { time: 'analyzer_time' } });
   expect(chosen.betterTime).toBeUndefined();
@@ -163,7 +162,7 @@ test.each<[string, string, Fields]>([
   ],
 ])('%s after the sample really repeats', async (_, header, fields) => {
   expect(await load(fileOf(header, fields, LONG_ROWS), { schema: null })).toMatchObject({
-    repeated: LONG_ROWS - FAULT_ROW,
+    refused: LONG_ROWS - FAULT_ROW,
     betterTime: undefined,
   });
 });

@@ -44,6 +44,8 @@ export class TimeConverter implements Converter {
   ms = NaN;
   nanos = 0;
   shiftMs = 0;
+  /** The digits that the time converted last had beyond the precision, without trailing zeros. */
+  cutDigits = '';
   /** The first valid value. */
   example: { readonly text: string; readonly format: keyof typeof FORMAT_NAMES } | undefined;
   hasUsedZone = false;
@@ -63,6 +65,7 @@ export class TimeConverter implements Converter {
   }
 
   convert(field: string): Value | BadValue {
+    this.cutDigits = '';
     const ms = this.#hour.read(field);
     if (!Number.isNaN(ms)) {
       this.ms = ms;
@@ -180,7 +183,8 @@ export class TimeConverter implements Converter {
     const digits = BigInt(whole + fraction);
     const scale = shift - fraction.length;
     const ticks = scale >= 0 ? digits * 10n ** BigInt(scale) : digits / 10n ** BigInt(-scale);
-    if (scale < 0 && ticks * 10n ** BigInt(-scale) !== digits) this.reduced++;
+    if (scale < 0)
+      this.#noteCut(String(digits).replace('-', '').padStart(-scale, '0').slice(scale));
     const perMs = 10n ** BigInt(DIGITS[this.#precision] - 3);
     const rest = ((ticks % perMs) + perMs) % perMs;
     this.ms = Number((ticks - rest) / perMs);
@@ -188,10 +192,15 @@ export class TimeConverter implements Converter {
     return narrowed(ticks);
   }
 
+  #noteCut(digits: string): void {
+    this.cutDigits = digits.replace(/(?<!0)0+$/, '');
+    if (this.cutDigits !== '') this.reduced++;
+  }
+
   #fromDate({ localMs, fraction, offsetMs, mayBePeriod }: DateTime): Value {
     const { zone, hasPeriods, isDaily } = this.reading;
     const digits = DIGITS[this.#precision];
-    if (fraction.length > digits && /[1-9]/.test(fraction.slice(digits))) this.reduced++;
+    if (fraction.length > digits) this.#noteCut(fraction.slice(digits));
     const kept = fraction.slice(0, digits).padEnd(digits, '0');
     let secondMs: number;
     if (offsetMs !== undefined && !(hasPeriods && mayBePeriod === true))

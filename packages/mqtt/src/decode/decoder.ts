@@ -5,7 +5,7 @@ import { PAYLOAD_BYTES_MAX, type Message } from '../message.ts';
 import { Columns } from './columns.ts';
 import { isContainer, isLong, isObject, parseExactJson, valueAt } from './json.ts';
 import { LineReader } from './lines.ts';
-import { mergePoints } from './merge-points.ts';
+import { mayShareTimes, mergePoints } from './merge-points.ts';
 import { MessageError, ROWS_MAX, checkRowCount, reasonOf, type Decoded, type Row } from './row.ts';
 import { required } from './scope.ts';
 import { SeriesFinder, type Topic } from './series-finder.ts';
@@ -72,9 +72,10 @@ export class Decoder {
     if (this.#source.rows !== undefined) return this.#points(topic, value, this.#source.rows);
     if (!Array.isArray(value)) return [this.#row(topic, isContainer(value) ? value : { value })];
     checkRowCount(value.length);
-    return value.map((one) =>
+    const rows = value.map((one) =>
       isObject(one) ? this.#row(topic, one) : 'an element of the array is not an object',
     );
+    return mayShareTimes(rows) ? mergePoints(rows) : rows;
   }
 
   /** The elements of the array at `path`, in one envelope or in each of an array of them. */

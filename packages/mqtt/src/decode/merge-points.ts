@@ -25,3 +25,17 @@ export function mergePoints(points: Decoded): Decoded {
   for (const { row, fields } of merged.values()) row.fields = [...fields.values()];
   return rows;
 }
+
+/** False if the rows' times ascend, or are still to be decided by their arrival or their order. */
+export function mayShareTimes(rows: Decoded): boolean {
+  let previous: Row | undefined;
+  let ascends = true;
+  for (const row of rows) {
+    if (typeof row === 'string') continue;
+    if (Number.isNaN(row.seconds) || row.repeat !== undefined) return false;
+    if (previous !== undefined)
+      ascends &&= (row.seconds - previous.seconds || row.nanoseconds - previous.nanoseconds) > 0;
+    previous = row;
+  }
+  return !ascends;
+}

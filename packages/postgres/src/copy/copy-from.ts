@@ -12,10 +12,10 @@ import {
 import { RepeatedTimes, TABLES_PER_WRITE, type WriteTarget } from '@tdnode/coordinator';
 import type { ColumnInput } from '../insert/column-input.ts';
 import { NULL } from '../insert/input-forms.ts';
+import { refuseDifferingRows } from '../insert/repeated-rows.ts';
 import { RowBuilder, VALUE_BYTES, inputZoneOf } from '../insert/row-builder.ts';
 import { inSlices, reworded } from '../insert/steps.ts';
 import { Targets, columnsOf } from '../insert/target.ts';
-import { warnOfRepeat } from '../statements/repeat-warning.ts';
 import { SqlState } from '../wire/errors.ts';
 import type { CopyIn, StatementHost } from '../statements/statement.ts';
 import { decodeParameter } from '../types/parameters.ts';
@@ -111,7 +111,6 @@ class Loader {
         }
       this.#reader.end();
       while (this.#fillBatch() || this.#batch.rows > 0) await this.#writeBatch();
-      warnOfRepeat(this.#times.finish(), this.#host);
       if (this.#warning !== undefined) this.#host.warn(SqlState.warning, this.#warning);
       return this.#storedRows;
     } catch (error) {
@@ -152,7 +151,7 @@ class Loader {
     const { service, account } = this.#host;
     const signal = this.#signal;
     const set = await inSlices(this.#batch.finish(), account, signal);
-    this.#times.addStreamed(set, this.#timeColumn);
+    refuseDifferingRows(this.#times.add(set, this.#timeColumn));
     this.#isWriting = true;
     const written = await service.writeRows(
       { sets: [set], isPartial: false },

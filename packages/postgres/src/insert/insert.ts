@@ -8,14 +8,14 @@ import {
 } from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
 import { withValues, type Expression, type Parameter } from '@tdnode/sql';
-import { RepeatedTimes } from '@tdnode/coordinator';
-import { warnOfRepeat } from '../statements/repeat-warning.ts';
+import { RepeatedTimes, type Repeat } from '@tdnode/coordinator';
 import type { Outcome, Rows, StatementHost } from '../statements/statement.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { ColumnInput, type Computed } from './column-input.ts';
 import { computeValues, type ByPrecision, type Execution } from './computed-values.ts';
 import { directValue } from './direct-values.ts';
 import { isDefault, type InsertClause, type InsertValues } from './parse-insert.ts';
+import { refuseDifferingRows } from './repeated-rows.ts';
 import { resolveClauses, type ResolvedClause } from './resolve-clauses.ts';
 import type { Returned } from './returning.ts';
 import { RowBuilder, VALUE_BYTES, inputZoneOf } from './row-builder.ts';
@@ -66,11 +66,13 @@ async function write(
     // `do update` assigns a default like any other value.
     sets.push(conflict === undefined ? withOmissions(set, clause) : set);
   }
-  const repeated = tableWithRepeat(sets, resolved);
-  if (repeated !== undefined && conflict?.rule === 'overwrite')
+  const repeat = repeatIn(sets, resolved);
+  // A statement with a rule has said what is to become of duplicates.
+  if (rule === undefined) refuseDifferingRows(repeat);
+  if (repeat !== undefined && conflict?.rule === 'overwrite')
     throw new PostgresError(
       SqlState.cardinalityViolation,
-      `do update cannot affect a row a second time: several rows for "${repeated}" have the same timestamp`,
+      `do update cannot affect a row a second time: several rows for "${repeat.table}" have the same timestamp`,
     );
   const { returned } = resolved[0]!;
   const result = returned && resultOf(returned, bound[0]!.builder, memory);
@@ -83,8 +85,6 @@ async function write(
     host.context(signal),
   );
   if (warning !== undefined) host.warn(SqlState.warning, warning);
-  // A statement with a rule has said what is to become of duplicates.
-  if (rule === undefined) warnOfRepeat(repeated, host);
   const tag = `INSERT 0 ${rows - discarded}`;
   return result === undefined ? { kind: 'done', tag } : { kind: 'rows', result, tag };
 }
@@ -100,14 +100,16 @@ function resultOf(
   return { kind: 'rows', columns, precision, batches: [batch] };
 }
 
-function tableWithRepeat(
+function repeatIn(
   sets: readonly RowSet[],
   resolved: readonly ResolvedClause[],
-): string | undefined {
+): Repeat | undefined {
   if (sets.length === 1 && sets[0]!.batch.rows === 1) return undefined;
   const times = new RepeatedTimes();
-  sets.forEach((set, i) => times.add(set, resolved[i]!.target.schema.columns[0]!.name));
-  return times.finish();
+  const repeats = sets.flatMap(
+    (set, i) => times.add(set, resolved[i]!.target.schema.columns[0]!.name) ?? [],
+  );
+  return repeats.find(({ differs }) => differs) ?? repeats[0];
 }
 
 /** Puts in the values of the parameters, and finds the expressions that need a query. */

@@ -25,7 +25,6 @@ import { ownTablesIn } from './own-tables.ts';
 import { inferFromColumns } from './describe-write.ts';
 import { ParsedText } from './parsed-text.ts';
 import { publicSchemaOf } from './public-schema.ts';
-import { warnOfRepeat } from './repeat-warning.ts';
 import { describeSessionCalls, hasSessionCalls, runSessionCalls } from './session-calls.ts';
 import { inPostgresSyntax } from './show-create.ts';
 import type { Outcome, PreparedStatement, ResultShape, StatementHost } from './statement.ts';
@@ -139,7 +138,6 @@ class OrdinaryStatement implements PreparedStatement {
         result: await inPostgresSyntax(result, statement, this.#host, signal),
       };
     if (result.kind === 'rows') return { kind: 'rows', result: withArrays(result, written) };
-    warnOfRepeat(result.repeatsTimeOf, this.#host);
     if (result.db !== undefined) this.#host.database = result.db;
     return { kind: 'done', tag: tagOf(statement, result.rows) };
   }
@@ -210,7 +208,7 @@ class OrdinaryStatement implements PreparedStatement {
       );
     if (statement.kind !== 'insertSelect') return withStoredTypes(statement, this.#host);
     const { rule = statement.rule } = this.#options;
-    return rule === undefined ? { ...statement, reportsRepeats: true } : { ...statement, rule };
+    return rule === undefined ? statement : { ...statement, rule };
   }
 
   #run(statement: Statement, signal: StopSignal): Promise<SqlResult> {

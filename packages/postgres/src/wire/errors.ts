@@ -20,6 +20,7 @@ export const SqlState = {
   invalidBinaryRepresentation: '22P03',
   badCopyFileFormat: '22P04',
   notNullViolation: '23502',
+  uniqueViolation: '23505',
   activeSqlTransaction: '25001',
   readOnlySqlTransaction: '25006',
   noActiveSqlTransaction: '25P01',

@@ -358,8 +358,6 @@ export interface Explain extends Span {
 /** `insert into t [(columns)] select …`; not in 2.1.2. */
 export interface InsertSelect extends Span {
   readonly kind: 'insertSelect';
-  /** Set by a protocol that warns of a timestamp that the statement writes twice. */
-  readonly reportsRepeats?: true;
   readonly rule?: DuplicateRule;
   readonly table: TableName;
   /**

@@ -1,6 +1,8 @@
 import {
   OmittedValues,
+  cutTimeReason,
   duplicateRuleOf,
+  grown,
   invalidOperation,
   isStringType,
   mergedOrder,
@@ -66,6 +68,8 @@ export class RowGroup {
   #clauseFrom = 0;
   #countedBytes = 0;
   #earlier: EarlierRows | undefined;
+  /** By row: the nanoseconds that were cut from its time. Undefined if none were, and may end early. */
+  #cuts: Int32Array | undefined;
   /** A segment is out of order, or a table has several segments. */
   #needsSort = false;
   /** The next row whose time must be compared with its predecessor's. */
@@ -103,6 +107,7 @@ export class RowGroup {
     this.segments = 0;
     this.order = undefined;
     this.#earlier = undefined;
+    this.#cuts = undefined;
     this.#omitted = undefined;
     this.#needsSort = false;
     for (const column of this.columns) column.reset();
@@ -169,12 +174,23 @@ export class RowGroup {
     this.#needsSort = true;
   }
 
-  /** Puts the rows in payload order. */
+  /** Records that the time of the row that is being read was finer than the precision. */
+  noteCut(nanoseconds: number): void {
+    this.#cuts ??= new Int32Array(this.capacity);
+    if (this.rows >= this.#cuts.length)
+      this.#cuts = grown(this.#cuts, new Int32Array(this.capacity));
+    this.#cuts[this.rows] = nanoseconds;
+  }
+
+  /**
+   * Puts the rows in payload order. Throws TaosError if rows meet only because their times were cut,
+   * unless the statement says which of them to keep.
+   */
   normalize(options: DuplicateOptions): void {
     this.rule = duplicateRuleOf(options, this.layout.schema.update);
     for (const column of this.columns) column.finish(this.rows);
     if (this.rule !== 'overwrite') this.#omitted = undefined;
-    if (this.#needsSort || this.#omitted !== undefined) this.#sort();
+    if (this.#needsSort || this.#omitted !== undefined) this.#sort(options);
   }
 
   /** Appends the rows to a payload. Call `normalize` first. */
@@ -213,12 +229,31 @@ export class RowGroup {
     }
   }
 
-  #sort(): void {
+  #sort({ rule }: DuplicateOptions): void {
     const order = this.#mergeSegments();
+    if (this.#cuts !== undefined && rule === undefined) this.#refuseCutTimes(order, this.#cuts);
     const update = updateWithin(this.rule, this.layout.schema.update, this.#omitted !== undefined);
     this.#earlier = orderByTime(order, this.rowFrom, this.segments, this.time.f64, update);
     this.rows = this.rowFrom[this.segments]!;
     this.order = order;
+  }
+
+  #refuseCutTimes(order: Uint32Array, cuts: Int32Array): void {
+    const times = this.time.f64;
+    for (let segment = 0; segment < this.segments; segment++) {
+      const rows = order.subarray(this.rowFrom[segment], this.rowFrom[segment + 1]);
+      rows.sort((a, b) => times[a]! - times[b]! || a - b);
+      for (let at = 1; at < rows.length; at++) {
+        const earlier = rows[at - 1]!;
+        const row = rows[at]!;
+        if (times[row] !== times[earlier] || (cuts[row] ?? 0) === (cuts[earlier] ?? 0)) continue;
+        const reason = cutTimeReason(this.layout.schema.precision);
+        throw invalidOperation(
+          'rows would become one',
+          `the row at ${times[row]}: ${reason}; insert or replace keeps the last of them`,
+        );
+      }
+    }
   }
 
   /** Merges each table's segments into one, and returns the rows in that order. */

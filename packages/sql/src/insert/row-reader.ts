@@ -29,6 +29,7 @@ import {
   addOffsets,
   convert,
   takesDuration,
+  withCut,
   withoutExtreme,
   type Converted,
   type ValueContext,
@@ -150,7 +151,7 @@ export class RowReader {
           context,
         );
         pos = sum.next;
-        converted = sum.converted;
+        converted = withCut(sum.converted, converted.cutNanoseconds);
       }
     }
     this.#store(group, column, converted, start);
@@ -163,6 +164,8 @@ export class RowReader {
     if (converted.value === null && column.isTime)
       throw this.#error(group, column, 'a row without a time', pos);
     column.set(group.rows, converted.value);
+    if (column.isTime && converted.cutNanoseconds !== undefined)
+      group.noteCut(converted.cutNanoseconds);
   }
 
   /**

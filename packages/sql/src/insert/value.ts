@@ -11,6 +11,7 @@ import {
   INVALID_HEX,
   SqlType,
   addMonthsExactly,
+  cutNanosecondsOfLiteral,
   durationTicks,
   isExtreme,
   isFloatType,
@@ -59,7 +60,12 @@ export type ValueType = Pick<Column, 'type' | 'bytes'>;
 
 /** A value, or the reason why it is invalid. Strings are views, valid until the next token. */
 export type Converted =
-  | { readonly value: TagValue; readonly reason?: undefined }
+  | {
+      readonly value: TagValue;
+      readonly reason?: undefined;
+      /** What a time or its offset had beyond the precision, if anything. */
+      readonly cutNanoseconds?: number;
+    }
   | { readonly reason: string; readonly code3?: Code3 };
 
 const NULL_VALUE: Converted = { value: null };
@@ -368,7 +374,13 @@ function shortenedTime(token: TokenReader, { precision, zone }: ValueContext): C
 function writtenTime(value: TagValue, token: TokenReader): Converted {
   return wasLocalIso() && token.dialect === 2 && token !== literalToken
     ? { reason: 'invalid timestamp' }
-    : { value };
+    : withCut({ value }, cutNanosecondsOfLiteral());
+}
+
+/** Adds to the nanoseconds that were cut from a time. */
+export function withCut(time: Converted, nanoseconds: number | undefined): Converted {
+  if (nanoseconds === undefined || nanoseconds === 0 || time.reason !== undefined) return time;
+  return { value: time.value, cutNanoseconds: (time.cutNanoseconds ?? 0) + nanoseconds };
 }
 
 const NANOSECONDS_PER_MS = 1_000_000n;
@@ -401,7 +413,7 @@ export function addOffsets(
     const isDate = last.reason === undefined && last.unit === CALENDAR_DAYS;
     const offset = readDuration(sql, last.next, end, dialect, isDate);
     if (offset === undefined) break;
-    converted = addOffset(converted.value, offset, context);
+    converted = withCut(addOffset(converted.value, offset, context), converted.cutNanoseconds);
     last = offset;
   }
   return { converted, next: last.next };
@@ -447,12 +459,19 @@ export function addDuration(time: TagValue, signed: TimeOffset, context: ValueCo
   if (!Number.isSafeInteger(signed.amount)) return { reason: 'duration too long' };
   const isExact = Number.isSafeInteger(ticks);
   if (isExact && typeof time === 'number' && Number.isSafeInteger(time + ticks))
-    return { value: time + ticks };
+    return withCut({ value: time + ticks }, cutOfOffset(signed.amount, signed.unit, context));
   // From 105 days on, a double cannot hold every number of nanoseconds.
   const offset = isExact
     ? BigInt(ticks)
     : BigInt(signed.amount) * BigInt(durationTicks(1, signed.unit, context.precision));
   return storableTime(BigInt(time as number | bigint) + offset);
+}
+
+/** The nanoseconds of an offset that make no whole tick, as in `now + 100u`. */
+function cutOfOffset(amount: number, unit: string, { precision }: ValueContext): number {
+  const length = durationTicks(1, unit, 'ns');
+  const tick = 1e9 / ticksPerSecond(precision);
+  return unit === '' || length >= tick ? 0 : (amount % (tick / length)) * length;
 }
 
 function storableTime(exact: bigint): Converted {

@@ -36,7 +36,7 @@ export interface ImportContext {
 /** Enough for many rows of each table in a file of a thousand devices. */
 const WRITE_BYTES = 1 << 20;
 
-/** Imports one file and prints how its times were read, its notes and losses. Throws TaosError if it stopped, or if rows were refused or lost to the choice of the time. */
+/** Imports one file and prints how its times were read, its notes and losses. Throws TaosError if it stopped, or if rows were refused. */
 export async function importFile(
   source: FileSource,
   context: ImportContext,
@@ -52,10 +52,6 @@ export async function importFile(
     if (summary.refused > 0)
       throw new ImportError(
         `${summary.refused} of ${summary.read} row(s) ${isDryRun ? 'would be' : 'were'} refused`,
-      );
-    if (summary.betterTime?.isUnforeseen === true)
-      throw new ImportError(
-        `${summary.repeated} of ${summary.read} row(s) repeat a time, but differ in ${summary.betterTime.option}; if that is intended, set time='${summary.time!.columns.join()}'`,
       );
     return summary;
   } catch (error) {

@@ -75,13 +75,14 @@ export function lossReport(file: string, summary: ImportSummary, isDryRun: boole
     lines.push(
       "  Discarded rows have the time of a stored row, which stays. To replace it: with (overwrite='yes')",
     );
+  if (summary.betterTime !== undefined)
+    lines.push(
+      `  Another time tells the rows apart. To keep them, import into a new table: with (time='${summary.betterTime.option}')`,
+    );
   if (repeated > 0) {
     const first = firstRepeatedLine === undefined ? '' : `, first in line ${firstRepeatedLine}`;
     lines.push(
       `  Repeated rows have the same time as an earlier row${first}. A table keeps one row per timestamp.`,
-      summary.betterTime === undefined
-        ? "  If the file has several devices, import it into a supertable: with (tags='<column>')"
-        : `  Another time tells them apart. To keep them, import into a new table: with (time='${summary.betterTime.option}')`,
     );
   }
   if (stopped !== undefined) {

@@ -49,12 +49,9 @@ export function ImportFindings({
       {summary.discarded > 0 && (
         <p class="trouble">{words.discarded(countText(summary.discarded))}</p>
       )}
-      {summary.repeated > 0 && (
-        <p class="trouble">
-          {summary.betterTime === undefined
-            ? words.repeated(countText(summary.repeated))
-            : words.repeatedApart(countText(summary.repeated), summary.betterTime.option)}
-        </p>
+      {summary.repeated > 0 && <p class="hint">{words.repeated(countText(summary.repeated))}</p>}
+      {summary.betterTime !== undefined && (
+        <p class="trouble">{words.repeatedApart(summary.betterTime.option)}</p>
       )}
       {summary.refusedRows.map(({ line, reason }) => (
         <p key={line} class="trouble">

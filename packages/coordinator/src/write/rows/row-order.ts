@@ -12,6 +12,7 @@ import {
 } from '@tdnode/common';
 import { NO_TAG_HASH } from '@tdnode/contracts';
 import { tagsChanged } from '../write-errors.ts';
+import { refuseCutTimes } from './cut-times.ts';
 import type { MeasurementRows } from './measurement-rows.ts';
 
 /** The table uid and vgroup of each series, indexed by the numbers in `MeasurementRows.series`. */
@@ -97,7 +98,8 @@ export class RowOrder {
 
   /**
    * Sorts the rows that are neither refused nor in `skippedTables` (uids). Every series must have
-   * its table. Throws TaosError if series with different tags have the same one.
+   * its table. Throws TaosError if series with different tags have the same one. Refuses the rows
+   * that meet another only because their times are cut to the precision.
    */
   arrange(
     rows: MeasurementRows,
@@ -107,6 +109,19 @@ export class RowOrder {
   ): void {
     if (rows.rows > this.order.length) this.#growRows(rows.series.length);
     this.#readTimes(rows, options.precision);
+    this.#arrange(rows, series, options, skippedTables);
+    // Rows are missing if they met others. In a retry, those of skipped tables must be refused again.
+    const keepsAll = this.rowFrom[this.#tables] === rows.rows - rows.refused.size;
+    if (!keepsAll && refuseCutTimes(rows, series.uids, this.times, options.precision))
+      this.#arrange(rows, series, options, skippedTables);
+  }
+
+  #arrange(
+    rows: MeasurementRows,
+    series: SeriesTables,
+    options: TimeOptions,
+    skippedTables: ReadonlySet<number> | undefined,
+  ): void {
     this.#readTables(rows, series, skippedTables);
     this.#sortTables(series.sharedSchemas?.count ?? 1);
     this.#placeTables();
