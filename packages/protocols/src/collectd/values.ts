@@ -28,5 +28,5 @@ export function pointOfValueList(value: unknown): Point | string {
       return `${plugin}: value ${i + 1} is not a named number`;
     fields.push([name, number]);
   }
-  return { measurement: `${plugin}_${type}`, tags, fields, time: Math.round(time * 1000) };
+  return { measurement: `${plugin}_${type}`, tags, fields, time: time * 1000 };
 }

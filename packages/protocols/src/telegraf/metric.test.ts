@@ -78,3 +78,14 @@ test('arbitrary JSON yields metrics or a refusal', async () =>
     }),
     { numRuns: 20_000, seed: 1 },
   ));
+
+test('integers keep all their digits', () => {
+  const json = `{"name":"m","timestamp":1,"tags":{"host":"h","id":9007199254740993},"fields":{"n":9007199254740995}}`;
+  expect(readMetrics(Buffer.from(json))[0]!.point).toMatchObject({
+    tags: [
+      ['t_host', 'h'],
+      ['t_id', '9007199254740993'],
+    ],
+    fields: [['f_n', 9_007_199_254_740_995n]],
+  });
+});

@@ -8,7 +8,7 @@
  * values, host first. Pure.
  */
 import { isUtf8 } from 'node:buffer';
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, parseShallowJson } from '@tdnode/common';
 import type { Point } from '../add-point.ts';
 
 /** A metric to store, with the names that the response reports for it. */
@@ -44,7 +44,7 @@ export function readMetrics(body: Uint8Array): TelegrafMetric[] {
     });
   let root: unknown;
   try {
-    root = JSON.parse(Buffer.from(body).toString());
+    root = parseExactly(Buffer.from(body).toString());
   } catch (error) {
     throw new TaosError(ErrorCode.HTTP_TG_INVALID_JSON, undefined, { cause: error });
   }
@@ -54,6 +54,16 @@ export function readMetrics(body: Uint8Array): TelegrafMetric[] {
     throw new TaosError(ErrorCode.HTTP_TG_METRICS_NULL);
   if (metrics.length > MAX_METRICS) throw new TaosError(ErrorCode.HTTP_TG_METRICS_SIZE);
   return metrics.map((metric) => readMetric(fieldsOf(metric)));
+}
+
+/** An integer that a double would round becomes a bigint. */
+function parseExactly(json: string): unknown {
+  if (!/[:,[]\s*-?\d{16}/u.test(json)) return JSON.parse(json);
+  const exact = (_: string, value: unknown, { source = '' }: { source?: string } = {}): unknown =>
+    /^-?\d{16,20}$/u.test(source) && !Number.isSafeInteger(value) ? BigInt(source) : value;
+  // The reviver recurses, so the depth is checked first.
+  parseShallowJson(json);
+  return JSON.parse(json, exact);
 }
 
 function readMetric({ name, timestamp, tags, fields }: Fields): TelegrafMetric {
@@ -96,8 +106,7 @@ function sortedTags(tags: Fields): [string, string][] {
   if (entries.length === 0) throw new TaosError(ErrorCode.HTTP_TG_TAGS_SIZE_0);
   const list = entries.map(([name, value]): [string, string] => {
     if (name === '') throw new TaosError(ErrorCode.HTTP_TG_TAG_NAME_NULL);
-    if (typeof value !== 'number' && typeof value !== 'string')
-      throw new TaosError(ErrorCode.HTTP_TG_TAG_VALUE_TYPE);
+    if (!isScalar(value)) throw new TaosError(ErrorCode.HTTP_TG_TAG_VALUE_TYPE);
     if (value === '') throw new TaosError(ErrorCode.HTTP_TG_TAG_VALUE_NULL);
     return [name, String(value)];
   });
@@ -108,17 +117,20 @@ function sortedTags(tags: Fields): [string, string][] {
   return list.toSorted(([a], [b]) => (rank(a) < rank(b) ? -1 : 1));
 }
 
-function valuesOf(fields: unknown): [string, number | string][] {
+function valuesOf(fields: unknown): [string, number | bigint | string][] {
   if (fields === undefined) throw new TaosError(ErrorCode.HTTP_TG_FIELDS_NULL);
   const entries = Object.entries(fieldsOf(fields));
   if (entries.length === 0) throw new TaosError(ErrorCode.HTTP_TG_FIELDS_SIZE_0);
   return entries.map(([name, value]) => {
     if (name === '') throw new TaosError(ErrorCode.HTTP_TG_FIELD_NAME_NULL);
-    if (typeof value !== 'number' && typeof value !== 'string')
-      throw new TaosError(ErrorCode.HTTP_TG_FIELD_VALUE_TYPE);
+    if (!isScalar(value)) throw new TaosError(ErrorCode.HTTP_TG_FIELD_VALUE_TYPE);
     if (value === '') throw new TaosError(ErrorCode.HTTP_TG_FIELD_VALUE_NULL);
     return [`f_${name.toLowerCase()}`, value];
   });
+}
+
+function isScalar(value: unknown): value is number | bigint | string {
+  return typeof value === 'number' || typeof value === 'bigint' || typeof value === 'string';
 }
 
 /** Returns an object's members, or none for any other value. */
