@@ -1,7 +1,7 @@
 /**
  * The program `taos`. Its exit status is:
- * - 0 normally, even if a statement failed, as in 2.1.2
- * - 1 if a statement failed under `--strict`, no dnode responds, or the password, options or
+ * - 0 normally, even if a statement that writes no rows has failed, as in 2.1.2
+ * - 1 if a script's insert or import failed, any statement failed under `--strict`, no dnode responds, or the password, options or
  *   taos.cfg are invalid
  * - 130 if Ctrl-C ended a script
  */
@@ -79,6 +79,7 @@ class Program {
   readonly #settings: Settings;
   readonly #screen: Screen;
   #password: string | undefined;
+  #hasFailedWrite = false;
 
   constructor(given: Arguments, settings: Settings, screen: Screen) {
     this.#given = given;
@@ -174,7 +175,7 @@ ${releaseName}. Type help for the shell's commands.
 
   #statusOf(outcome: Outcome): number {
     if (outcome === 'interrupted') return INTERRUPTED;
-    return outcome === 'failed' && this.#given.isStrict ? 1 : 0;
+    return this.#hasFailedWrite || (outcome === 'failed' && this.#given.isStrict) ? 1 : 0;
   }
 
   async #runDirectory(folder: string): Promise<number> {
@@ -219,6 +220,7 @@ ${releaseName}. Type help for the shell's commands.
       isRawTime,
       isInteractive,
       isStrict,
+      onFailedWrite: () => (this.#hasFailedWrite = true),
       maxSqlBytes: Math.floor(config.maxSQLLength / SQL_SHARE),
     });
   }

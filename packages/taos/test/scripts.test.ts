@@ -216,3 +216,10 @@ insert into b file '${file}'; select * from a; select * from b`,
     expect(checked.out).toContain('total 1 tables, 0 cannot be read');
   });
 });
+
+test.each([
+  ['select * from nowhere.t', 0],
+  ['/* rows */ insert into nowhere.t values (now, 1); show databases', 1],
+])('without --strict, the failure of %s gives the status %i', async (script, status) => {
+  expect((await new LocalShell(dnode).run(['-s', script])).status).toBe(status);
+});

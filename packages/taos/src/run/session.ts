@@ -2,6 +2,7 @@ import { createReadStream, writeFileSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { TaosError, dialectName, type Clock, type SqlDialect, type TimeZone } from '@tdnode/common';
 import type { SqlCallResult } from '@tdnode/contracts';
+import { masked } from '@tdnode/sql';
 import { elapsed } from '../connection/connect.ts';
 import type { Server } from '../connection/server.ts';
 import { importFile } from '../import/import-file.ts';
@@ -25,6 +26,7 @@ import { doubtOf } from './slips.ts';
 const SHOWN_ROWS = 100;
 /** Maximum nesting of `source`. */
 const MAX_SOURCE_DEPTH = 16;
+const WRITES_ROWS = /^\s*(?:insert|import)\b/i;
 
 /** Dependencies and settings of a `Session`. */
 export interface SessionOptions {
@@ -38,6 +40,8 @@ export interface SessionOptions {
   readonly isInteractive: boolean;
   /** `--strict`: scripts stop at their first failure. */
   readonly isStrict: boolean;
+  /** Called when an insert or an import has failed, so that some of its rows may not be stored. */
+  readonly onFailedWrite?: () => void;
   /** `--dry-run`: imports write nothing, and other SQL is skipped, except `use`. */
   readonly isDryRun?: boolean;
   /** Maximum size of a statement that an import generates. */
@@ -224,6 +228,7 @@ export class Session {
       if (!(error instanceof TaosError)) throw error;
       screen.warn(`\nDB error: ${failureText(error, sql)} (${elapsed(clock, startedMs)}s)\n`);
       if (screen.isTerminal) screen.warn(failureHint(error, sql));
+      if (WRITES_ROWS.test(masked(sql).mask)) this.#options.onFailedWrite?.();
       return running.signal.aborted ? 'interrupted' : 'failed';
     } finally {
       this.#running = undefined;
