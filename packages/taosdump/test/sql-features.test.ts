@@ -4,7 +4,12 @@ import path from 'node:path';
 import { startCluster, startDnode } from '@tdnode/testcluster';
 import { sql, until, temporaryFolder } from '@tdnode/testkit';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { runTool, type ToolName, type ToolResult } from '../../cli/test/local-tools.ts';
+import {
+  attemptTool,
+  runTool,
+  type ToolName,
+  type ToolResult,
+} from '../../cli/test/local-tools.ts';
 import { createOddNames, expectOddNames } from '../../coordinator/test/odd-names.ts';
 import { createViews, expectOwnViews } from '../../mnode/test/nested-views.ts';
 import { expectFilled, fill } from '../../mnode/test/optioned-tables.ts';
@@ -156,7 +161,7 @@ test('a restored dump has the states of expired rows', async () => {
 });
 
 test.each(['UTC', 'Asia/Shanghai'])(
-  'a dump warns of expired rows that a rollup has not stored, in %s',
+  'a dump is incomplete without expired rows that a rollup has not stored, in %s',
   async (timezone) => {
     // Without continuous queries, the rollup stays behind.
     const paused = await startDnode({ stream: 0, timezone });
@@ -169,7 +174,8 @@ test.each(['UTC', 'Asia/Shanghai'])(
     ])
       await sql(paused, text);
     const words = ['-h', 'localhost', '-P', String(paused.port), '-o', 'open', 'd'];
-    const { out } = await runTool('taosdump', words, folder);
-    expect(out).toContain('rollup d.century has not stored');
+    const { status, err } = await attemptTool('taosdump', words, folder);
+    expect(status).toBe(2);
+    expect(err).toContain('rollup d.century has not stored');
   },
 );

@@ -3,6 +3,7 @@
  * waits five minutes, whereas one that the rows outgrow removes the oldest at once.
  */
 import type { SqlClient } from '@tdnode/client';
+import { systemClock } from '@tdnode/common';
 import { printName, printTableName } from '@tdnode/sql';
 import { clusterCatalog } from '../catalog/catalog-reader.ts';
 import { furtherOptions } from '../catalog/read-catalog.ts';
@@ -30,6 +31,8 @@ export interface StandingLimit {
 
 /** `keptForMs` varies by the time that a statement takes. */
 const CLOCK_MARGIN_MS = 10_000;
+/** `show sizes` has what the dnodes last reported, which they do every second by default. */
+const REPORT_DELAY_MS = 3000;
 
 /** Call it before the rows are written. */
 export async function standingLimits({
@@ -51,11 +54,13 @@ export async function checkStandingLimits(
   { expired, refused }: RowTally,
   { client }: LimitsRestore,
 ): Promise<string[]> {
+  if (limits.length === 0) return [];
+  for (const { database } of limits)
+    await client.execute(`flush database ${printName(database.db)}`);
+  await systemClock.sleep(REPORT_DELAY_MS);
   const problems: string[] = [];
   for (const { database, limit, keptForMs } of limits) {
     const name = printName(database.db);
-    // A flush makes the vgroups report their sizes.
-    await client.execute(`flush database ${name}`);
     const size = await sizeOf(client, database.db);
     const wasCut = size.keptForMs < keptForMs - CLOCK_MARGIN_MS;
     // `kept_from` stays if only rows before an earlier cut are removed.
@@ -72,13 +77,18 @@ async function sizeOf(
   client: SqlClient,
   db: string,
 ): Promise<{ readonly isAboveLimit: boolean; readonly keptForMs: number }> {
-  const rows = await clusterCatalog(client).rows('show sizes');
+  const catalog = clusterCatalog(client);
+  const [clock] = await catalog.rows('select now() as now_ms');
+  const rows = await catalog.rows('show sizes');
   const {
     bytes,
     max_size: limit,
     kept_from: keptFrom,
   } = rows.find((row) => row['database'] === db) ?? {};
-  return { isAboveLimit: Number(bytes) > Number(limit), keptForMs: Date.now() - Number(keptFrom) };
+  return {
+    isAboveLimit: Number(bytes) > Number(limit),
+    keptForMs: Number(clock!['now_ms']) - Number(keptFrom),
+  };
 }
 
 async function hasFewerRows(
