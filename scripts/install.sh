@@ -5,6 +5,7 @@
 #   /usr/local/lib/systemd/system   taosd.service, tarbitratord.service (on hosts with systemd)
 # Running it again upgrades the programs and units. It keeps existing configuration, data, logs and unit overrides
 # in /etc/systemd/system (`systemctl edit taosd`). It does not start the service.
+# taos.cfg may hold secrets, so only root and the group taos can read it. Other users' shells read client.cfg beside it.
 # It replaces and removes only TDnode's files, and stops before any change if others are in the way.
 #
 #   scripts/install.sh [-y] [--first-ep host:port] [--fqdn name] [--destdir folder]
@@ -34,7 +35,7 @@ done
 # shellcheck source-path=SCRIPTDIR source=installation.sh
 . "$here/scripts/installation.sh"
 config=$destdir/etc/taos/taos.cfg
-upgrade=no with_systemd=no
+upgrade=no with_systemd=no is_new_config=no
 ! is_installed || upgrade=yes
 [ -n "$destdir" ] || [ ! -d /run/systemd/system ] || with_systemd=yes
 units=/usr/local/lib/systemd/system
@@ -150,7 +151,34 @@ if [ -e "$config" ]; then
   echo "kept $config"
 else
   [ -n "$fqdn" ] || fqdn=$(hostname -f 2>/dev/null || hostname)
+  install -m 640 /dev/null "$config"
   sed -e "s|@FIRST_EP@|${first_ep:-$fqdn:6030}|" -e "s|@FQDN@|$fqdn|" scripts/service/taos.cfg >"$config"
+  is_new_config=yes
+fi
+"$node" packages/taosd/bin/taosd.mjs -c "$config" --write-client-config
+
+if [ -z "$destdir" ]; then
+  getent passwd taos >/dev/null || useradd --system --user-group --home-dir /var/lib/taos --shell /usr/sbin/nologin taos
+  taos_group=$(getent group taos | cut -d: -f3 || true)
+else
+  taos_group=$(grep -s '^taos:' "$destdir/etc/group" | cut -d: -f3 || true)
+fi
+# Whether the server could lose its access with other users: it runs under another name, or the file is managed elsewhere.
+must_stay_public() {
+  [ -L "$config" ] || [ ! -w "$config" ] ||
+    { [ $with_systemd = yes ] && [[ ! $(systemctl show --property User --value taosd) =~ ^(|root|taos)$ ]]; }
+}
+give_to_group() { [ -z "$taos_group" ] || [ "$(id -u)" != 0 ] || chgrp "$taos_group" "$config"; }
+if [ $is_new_config = yes ]; then
+  give_to_group
+elif [ -n "$(find -L "$config" -perm -o=r)" ]; then
+  if must_stay_public; then
+    echo "Warning: every user can read $config. Before it holds a secret, let only the server's user read it." >&2
+  else
+    give_to_group
+    chmod g+r,g-w,o= "$config"
+    echo "$config is now closed to users outside the group taos; their shells read client.cfg"
+  fi
 fi
 
 # --- user and service -----------------------------------------------------------------------------------------------
@@ -195,11 +223,10 @@ install_units() {
   [ ${#enabled[@]} = 0 ] || systemctl reenable --quiet "${enabled[@]}"
 }
 if [ -z "$destdir" ]; then
-  getent passwd taos >/dev/null || useradd --system --home-dir /var/lib/taos --shell /usr/sbin/nologin taos
   for folder in /var/lib/taos /var/log/taos; do
     ! has_tdengine_data $folder || continue # taos.cfg names another dataDir
     chown taos:taos $folder
-    # Only the service and its group may read rows, password hashes and statements. Every user's shell reads taos.cfg.
+    # Only the service and its group may read rows, password hashes and statements.
     chmod 750 $folder
     # What a root-run server or an earlier build left there must be readable by the service's user.
     find $folder ! -user taos -exec chown -h taos:taos {} +

@@ -23,6 +23,8 @@ while [ $# -gt 0 ]; do
 done
 file=$config
 [ ! -d "$config" ] || file=$config/taos.cfg
+# A user who may not read taos.cfg can still ask for the status.
+[ "$action" != status ] || [ -r "$file" ] || [ ! -e "${file%/*}/client.cfg" ] || config=${file%/*}/client.cfg
 here=$(dirname "$(readlink -f "$0" 2>/dev/null || echo "$0")") # not every readlink has -f
 taosd=$here/taosd                                              # installed beside this script
 [ -x "$taosd" ] || taosd=$here/../node_modules/.bin/taosd      # a checkout
@@ -90,6 +92,8 @@ start() {
     echo "taosd started (process $(service_process), $fqdn:$port) by systemd"
     return 0
   fi
+  # As the service does. If that fails, it says why, and the server starts all the same.
+  [ ! -w "${file%/*}/client.cfg" ] || "$taosd" -c "$config" --write-client-config || true
   mkdir -p "$log_dir"
   detach "$taosd" -c "$config"
   pid=$!

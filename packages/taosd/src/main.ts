@@ -3,6 +3,7 @@ import { helpText } from '@tdnode/cli';
 import { defaultConfig, dumpConfig, formatProblem, systemClock } from '@tdnode/common';
 import { parseArguments, program } from './commands/arguments.ts';
 import { checkConfig } from './commands/check-config.ts';
+import { writeClientConfig } from './commands/client-config.ts';
 import { readConfigFile } from './config/config-file.ts';
 import { runDaemon } from './daemon/daemon.ts';
 import { chooseDataDirs } from './disks/data-dir.ts';
@@ -37,6 +38,10 @@ async function run(args: readonly string[]): Promise<number> {
     return reason === undefined ? 0 : 1;
   }
   if (command.kind === 'checkConfig') return checkConfig(loaded, print, printError);
+  if (command.kind === 'writeClientConfig') {
+    writeClientConfig(loaded);
+    return 0;
+  }
   const file = chooseDataDirs(loaded);
   if (command.kind === 'run' || command.kind === 'newCluster')
     return runDaemon(file, command.kind === 'newCluster', printError);

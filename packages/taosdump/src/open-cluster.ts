@@ -1,12 +1,10 @@
 import * as fs from 'node:fs';
-import path from 'node:path';
+import { clientConfigPath } from '@tdnode/cli';
 import { RETRY_EVERYTHING, SqlClient } from '@tdnode/client';
 import { parseConfig, readHostDefaults } from '@tdnode/common';
 import { loadClientTls, type ClientTls } from '@tdnode/rpc';
 import type { Connection } from './arguments.ts';
 import { DumpError } from './dump-error.ts';
-
-const DEFAULT_CONFIG = '/etc/taos';
 
 /** Connects to a cluster and discovers its dnodes. Calls `warn` for each that is unreachable. */
 export async function openCluster(
@@ -35,9 +33,7 @@ export async function openCluster(
 
 /** Returns the TLS settings of taos.cfg, or undefined if there is no such file. */
 function tlsOf({ configDir }: Connection): ClientTls | undefined {
-  const place = configDir ?? DEFAULT_CONFIG;
-  const isFile = fs.statSync(place, { throwIfNoEntry: false })?.isFile() === true;
-  const file = isFile ? place : path.join(place, 'taos.cfg');
+  const file = clientConfigPath(configDir);
   if (!fs.existsSync(file)) return undefined;
   const { config } = parseConfig(fs.readFileSync(file), file, readHostDefaults());
   try {

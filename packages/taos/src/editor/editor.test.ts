@@ -46,6 +46,22 @@ test('a history that cannot be saved warns once and continues in memory', () => 
   expect(printed).toEqual([expect.stringMatching(/^cannot save the history: ENOENT/)]);
 });
 
+test('statements with secrets can be recalled, but are not saved', () => {
+  const file = path.join(folder, 'secrets');
+  writeFileSync(file, "alter user root pass 'old';\n");
+  const history = new History(file, fail);
+  const secrets = [
+    "create user a\nPASS'x';",
+    "create user a with password 'x';",
+    "alter cluster clusterSecret 'x';",
+    "create source s from 'mqtt://a:x@broker';",
+  ];
+  for (const statement of [...secrets, 'select passes from t;']) history.add(statement);
+  history.close();
+  expect(history.newestFirst).toHaveLength(6);
+  expect(readFileSync(file, 'utf8')).toBe('select passes from t;\n');
+});
+
 test('history is trimmed to its newest entries', () => {
   const file = path.join(folder, 'long');
   writeFileSync(file, Array.from({ length: MAX_HISTORY + 5 }, (_, i) => `q${i};\n`).join(''));

@@ -4,10 +4,13 @@ import { isMissingFile } from '@tdnode/common';
 /** Maximum number of entries. */
 export const MAX_HISTORY = 1000;
 const OWNER_ONLY = 0o600;
+/** Also matches mistyped statements and those of other systems, whose passwords are just as real. */
+const SECRET =
+  /\b(?:pass(?:word|wd)?|identified|\w{0,32}secret)\b|\btoken\s{0,8}=|:\/\/[^\s:/]{1,64}:[^\s@]{1,256}@/iu;
 
 /**
  * The statement history in `~/.taos_history`, in 2.1.2's format: one entry per line, oldest first.
- * Only the owner can read the file, since statements may contain passwords. Concurrent shells
+ * Only the owner can read the file, and it gets no statement that may have a password. Concurrent shells
  * append, and each trims the file on exit. After an I/O error it warns once and keeps entries in
  * memory only.
  */
@@ -34,6 +37,7 @@ export class History {
     if (entry === '' || entry === this.#entries.at(-1)) return;
     this.#entries.push(entry);
     if (this.#entries.length > MAX_HISTORY) this.#entries.shift();
+    if (SECRET.test(entry)) return;
     this.#onDisk(() => fs.appendFileSync(this.#file, `${entry}\n`, { mode: OWNER_ONLY }));
   }
 
@@ -43,12 +47,13 @@ export class History {
     return [...found][skip];
   }
 
-  /** Trims the file to its newest entries. */
+  /** Trims the file to its newest entries, and removes the passwords that earlier releases saved. */
   close(): void {
     this.#onDisk(() => {
-      const newest = readEntries(this.#file);
-      if (newest.length <= MAX_HISTORY) return;
-      const text = `${newest.slice(-MAX_HISTORY).join('\n')}\n`;
+      const saved = readEntries(this.#file);
+      const kept = saved.filter((entry) => !SECRET.test(entry)).slice(-MAX_HISTORY);
+      if (kept.length === saved.length) return;
+      const text = kept.map((entry) => `${entry}\n`).join('');
       fs.writeFileSync(this.#file, text, { mode: OWNER_ONLY });
     });
   }

@@ -2,6 +2,7 @@
 import fs from 'node:fs';
 import { isIPv6 } from 'node:net';
 import path from 'node:path';
+import { clientConfigPath } from '@tdnode/cli';
 import {
   describeProblem,
   isEveryAddress,
@@ -31,14 +32,11 @@ export class SettingsError extends Error {
   override readonly name = 'SettingsError';
 }
 
-const DEFAULT_CONFIG = '/etc/taos';
 const LOCAL_HOST = 'localhost';
 
 /** Reads taos.cfg; throws SettingsError. */
 export function readSettings(given: Arguments): Settings {
-  const place = given.configPath ?? DEFAULT_CONFIG;
-  const isFile = fs.statSync(place, { throwIfNoEntry: false })?.isFile() === true;
-  const file = isFile ? place : path.join(place, 'taos.cfg');
+  const file = clientConfigPath(given.configPath);
   const bytes = bytesOf(file, given.configPath !== undefined);
   const { config, problems, set } = parseConfig(bytes, file, readHostDefaults());
   return {

@@ -20,6 +20,10 @@ export const program = {
       help: 'exit with status 0 if the server is up (healthy) or accepts statements (ready), else 1; states',
       choices: ['healthy', 'ready'],
     },
+    writeClientConfig: {
+      flags: '--write-client-config',
+      help: "copy the clients' parameters to client.cfg, for users who may not read taos.cfg, and exit",
+    },
     newCluster: {
       flags: '--new-cluster',
       help: 'start, and found a cluster in an empty dataDir despite signs of an earlier one (docs/operate/cluster.md)',
@@ -49,6 +53,7 @@ export type Command =
         | 'newCluster'
         | 'dump'
         | 'checkConfig'
+        | 'writeClientConfig'
         | 'check'
         | 'repair'
         | 'resetRootPassword';
@@ -79,6 +84,7 @@ export function parseArguments(args: readonly string[]): Command {
   if (asked !== undefined) return { kind: asked };
   const config = { configPath: given.get('configPath'), isExplicit: given.has('configPath') };
   if (given.has('checkConfig')) return { kind: 'checkConfig', ...config };
+  if (given.has('writeClientConfig')) return { kind: 'writeClientConfig', ...config };
   const state = given.get('probe');
   if (state !== undefined) return { kind: 'probe', ...config, state };
   const gone = given.get('takeOver');

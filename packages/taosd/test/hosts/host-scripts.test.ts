@@ -95,7 +95,7 @@ test.for(['taosd', 'tarbitratord'])('%s.service is a valid systemd unit', (name,
   const unit = readFileSync(script(`service/${name}.service`), 'utf8');
   expect(unit).toMatch(/^ExecStart=\/usr\/local\/taos\/bin\//m);
   const file = path.join(dir, `${name}.service`);
-  writeFileSync(file, unit.replace('=/usr/local/taos', `=${staged}/usr/local/taos`));
+  writeFileSync(file, unit.replaceAll('/usr/local/taos', `${staged}/usr/local/taos`));
   const { status, output } = run('systemd-analyze', ['verify', file]);
   expect(output.split('\n').filter((line) => line.includes(name))).toEqual([]);
   expect(status).toBe(0);

@@ -19,6 +19,8 @@ const FOREIGN = {
   [CONFIG]: 'firstEp one\nfqdn two\n',
 };
 
+const CLIENT_CONFIG = 'etc/taos/client.cfg';
+
 type Files = Record<string, string>;
 
 let root = '';
@@ -35,8 +37,11 @@ function put(files: Files): void {
   }
 }
 
+/** client.cfg stays with the taos.cfg that it was made from. */
 function expectOnly(files: Files): void {
-  const found = entries().filter((file) => !fs.lstatSync(at(file)).isDirectory());
+  const found = entries()
+    .filter((file) => !fs.lstatSync(at(file)).isDirectory())
+    .filter((file) => file !== CLIENT_CONFIG || !(CONFIG in files));
   expect(found).toEqual(Object.keys(files).sort());
   for (const file of found) expect(fs.readFileSync(at(file), 'utf8'), file).toBe(files[file]);
 }
@@ -72,6 +77,24 @@ test.each([[['install.sh', 'remove.sh']], [['remove.sh']]])(
       put({ [`${HOME}/${file}`]: 'old' });
     for (const script of scripts) succeed(script);
     expectOnly(FOREIGN);
+  },
+);
+
+test.each([false, true])(
+  'taos.cfg is private, and clients get a copy without secrets; kept: %s',
+  (isKept) => {
+    if (isKept)
+      put({
+        [CONFIG]:
+          'firstEp one\nmqttBroker plant mqtt://a:hidden@b\nclusterSecret hidden-hidden-hidden\n',
+      });
+    if (isKept) fs.chmodSync(at(CONFIG), 0o644);
+    succeed('install.sh', '--first-ep', 'one');
+    const modes = [CONFIG, CLIENT_CONFIG].map((file) => fs.statSync(at(file)).mode & 0o777);
+    expect(modes).toEqual([0o640, 0o644]);
+    const text = fs.readFileSync(at(CLIENT_CONFIG), 'utf8');
+    expect(text).toMatch(/^firstEp @one/mu);
+    expect(text).not.toContain('hidden');
   },
 );
 

@@ -1,6 +1,6 @@
 /** Connects to the cluster that a job names, and discovers all its dnodes. */
-import { existsSync, readFileSync, statSync } from 'node:fs';
-import path from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { clientConfigPath } from '@tdnode/cli';
 import { RETRY_EVERYTHING, SqlClient, collectRows, type CollectedRows } from '@tdnode/client';
 import { parseConfig, readHostDefaults } from '@tdnode/common';
 import { loadClientTls } from '@tdnode/rpc';
@@ -23,8 +23,6 @@ export interface Transports {
   batches(sql: string, db: string, dnode: number): AsyncIterable<CollectedRows>;
   close(): Promise<void>;
 }
-
-const DEFAULT_CONFIG = '/etc/taos';
 
 /** Connects and discovers the dnodes, warning about those that are unreachable. */
 export async function openTransports(
@@ -66,9 +64,7 @@ export async function openTransports(
 
 /** Returns the TLS settings of taos.cfg, or undefined if there is no such file. */
 function tlsOf({ configDir }: Connection) {
-  const place = configDir ?? DEFAULT_CONFIG;
-  const isFile = statSync(place, { throwIfNoEntry: false })?.isFile() === true;
-  const file = isFile ? place : path.join(place, 'taos.cfg');
+  const file = clientConfigPath(configDir);
   if (!existsSync(file)) return undefined;
   const { config } = parseConfig(readFileSync(file), file, readHostDefaults());
   try {
