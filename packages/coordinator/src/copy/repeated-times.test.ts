@@ -1,6 +1,7 @@
 import type { Vector } from '@tdnode/common';
 import { expect, test } from 'vitest';
-import { RepeatedTimes, type Repeat } from './repeated-times.ts';
+import { RepeatedTimes } from './repeated-times.ts';
+import type { Repeat } from './row-digests.ts';
 
 type Values = readonly (number | bigint)[];
 
@@ -38,13 +39,16 @@ test.each<[string, Record<string, Values>, boolean | undefined]>([
   expect(add(times, table, rows)?.differs).toBe(differs);
 });
 
-test('a second device is found after millions of rows of the first', () => {
-  const times = new RepeatedTimes();
-  const batchOf = (from: number, device: number): Record<string, Values> => ({
-    ts: Array.from({ length: 4000 }, (_, i) => 1.7e12 + (from + i) * 1000),
-    v: Array.from({ length: 4000 }, () => device),
-  });
-  for (let from = 0; from < 2e6; from += 4000)
-    expect(add(times, 'd.a', batchOf(from, 1))).toBeUndefined();
-  expect(add(times, 'd.a', batchOf(0, 2))).toEqual({ table: 'a', differs: true });
-});
+test.each([1, 7])(
+  'a second device is found after a million rows of the first, in steps of %i',
+  (step) => {
+    const times = new RepeatedTimes();
+    const batchOf = (from: number, device: number): Record<string, Values> => ({
+      ts: Array.from({ length: 4000 }, (_, i) => 1.7e12 + (from + ((i * step) % 4000)) * 1000),
+      v: Array.from({ length: 4000 }, () => device),
+    });
+    for (let from = 0; from < 1e6; from += 4000)
+      expect(add(times, 'd.a', batchOf(from, 1))).toBeUndefined();
+    expect(add(times, 'd.a', batchOf(0, 2))).toEqual({ table: 'a', differs: true });
+  },
+);

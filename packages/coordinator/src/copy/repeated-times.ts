@@ -1,115 +1,94 @@
-import {
-  digestBytes,
-  digestNumber,
-  digestText,
-  digestWord,
-  isNullString,
-  vectorValue,
-  type F64Vector,
-  type I64Vector,
-  type Vector,
-} from '@tdnode/common';
+import { tableKey, type Vector } from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
+import { RowDigests, type Repeat } from './row-digests.ts';
 
-/** A table to which a statement writes a timestamp more than once. */
-export interface Repeat {
-  readonly table: string;
-  /** Whether the rows have different values, so that one of them would be lost. */
-  readonly differs: boolean;
+/** The memory for sets that have not been compared, and what one takes beside its values. */
+const WAITING_BYTES = 8 << 20;
+const SET_BYTES = 1024;
+const TABLE_BYTES = 128;
+/** Of a set that leaves that memory, one row in this many is remembered. */
+const SAMPLE_STRIDE = 64;
+/** The rows of further tables are always compared. */
+const MAX_TABLES = 50_000;
+
+/** The times that a statement has written to one table lie in this range. */
+interface TimeRange {
+  min: number | bigint;
+  max: number | bigint;
 }
 
-/** The fields of a slot: two independent digests of a row's table and time, and one of its values. */
-const [PLACE, CHECK, VALUES] = [0, 1, 2];
-const FIELDS = 3;
-/** `CHECK` is never this in a used slot. */
-const FREE = 0;
-const FIRST_SLOTS = 64;
-/** Bounds the memory to 6 MiB. At most half of the slots are used. */
-const MAX_SLOTS = 1 << 19;
-const [PLACE_SEED, CHECK_SEED] = [0x243f6a88, 0x13198a2e];
-const TWO_32 = 2 ** 32;
+/** Rows whose times were all new when they came. */
+interface WaitingSet {
+  readonly set: RowSet;
+  readonly times: Vector;
+  readonly bytes: number;
+}
 
 /**
- * Finds rows of one statement that have the same table and timestamp. It remembers the first 262,144
- * rows. From then on it keeps the recent ones and an even sample of all others, which still shows a
- * second device whose rows follow those of the first.
+ * Finds rows of one statement that have the same table and timestamp. Most statements write each table
+ * in the order of time, and cannot repeat one. So the sets only wait, and their digests are computed
+ * when a row falls within its table's range. Of a long statement, a sample is kept, which still shows
+ * a second device whose rows follow those of the first.
  */
 export class RepeatedTimes {
-  #slots = new Int32Array(FIRST_SLOTS * FIELDS);
-  #rows = 0;
-  /** A row belongs to the sample if its `CHECK` has none of these bits. */
-  #sampleMask = 0;
-  #values = new Int32Array(0);
+  readonly #ranges = new Map<string, TimeRange>();
+  readonly #digests = new RowDigests();
+  readonly #waiting: WaitingSet[] = [];
+  #waitingBytes = 0;
 
-  /** Returns a repeat among these rows, preferring one that differs. `time` names the first column. */
+  /**
+   * Returns a repeat among these rows, preferring one that differs. `time` names the first column.
+   * The set's memory must not be reused.
+   */
   add(set: RowSet, time: string): Repeat | undefined {
-    const { db, tables, columns, batch } = set;
-    const times = batch.columns[columns.findIndex(({ name }) => name === time)]!;
-    if (times.kind === 'str') return undefined;
-    const values = this.#digestValues(set, times);
-    const halves = halvesOf(times);
-    let repeat: Repeat | undefined;
+    const times = set.batch.columns[set.columns.findIndex(({ name }) => name === time)]!;
+    if (this.#extendRanges(set, times)) {
+      this.#wait({ set, times, bytes: bytesOf(set) });
+      return undefined;
+    }
+    for (const earlier of this.#waiting.splice(0)) this.#digests.add(earlier.set, earlier.times, 1);
+    this.#waitingBytes = 0;
+    return this.#digests.add(set, times, 1);
+  }
+
+  #wait(waiting: WaitingSet): void {
+    this.#waiting.push(waiting);
+    this.#waitingBytes += waiting.bytes;
+    while (this.#waitingBytes > WAITING_BYTES) {
+      const { set, times, bytes } = this.#waiting.shift()!;
+      this.#digests.add(set, times, SAMPLE_STRIDE);
+      this.#waitingBytes -= bytes;
+    }
+  }
+
+  /** Returns whether each row lies outside the range of its table's earlier rows. */
+  #extendRanges({ db, tables }: RowSet, times: Vector): boolean {
+    if (times.kind === 'str') return true;
+    const { data } = times;
+    let areNew = true;
     let row = 0;
     for (const { name, rows } of tables) {
-      const tablePlace = digestText(digestText(PLACE_SEED, db), name);
-      const tableCheck = digestText(digestText(CHECK_SEED, db), name);
+      const range = this.#rangeOf(tableKey(db, name));
+      let { min, max } = range;
       for (const end = row + rows; row < end; row++) {
-        const high =
-          times.kind === 'f64' ? Math.floor(times.data[row]! / TWO_32) : halves[row * 2 + 1]!;
-        const low = times.kind === 'f64' ? times.data[row]! - high * TWO_32 : halves[row * 2]!;
-        const place = digestWord(digestWord(tablePlace, high), low);
-        const check = digestWord(digestWord(tableCheck, low), high) || 1;
-        const earlier = this.#remember(place, check, values[row]!);
-        if (earlier < 0) continue;
-        if (this.#slots[earlier + VALUES] !== values[row]) return { table: name, differs: true };
-        repeat ??= { table: name, differs: false };
+        const time = data[row]!;
+        areNew &&= time > max || time < min;
+        if (time > max) max = time;
+        if (time < min) min = time;
       }
+      range.min = min;
+      range.max = max;
     }
-    return repeat;
+    return areNew;
   }
 
-  /** A sum over the columns, so that their order and their NULLs do not count. */
-  #digestValues({ columns, batch }: RowSet, times: Vector): Int32Array {
-    if (this.#values.length < batch.rows) this.#values = new Int32Array(batch.rows);
-    const values = this.#values.subarray(0, batch.rows).fill(0);
-    for (const [i, vector] of batch.columns.entries())
-      if (vector !== times) addColumn(values, vector, digestText(0, columns[i]!.name ?? String(i)));
-    return values;
-  }
-
-  /** Returns the slot of an earlier row with this table and time. Without one, stores the row and returns -1. */
-  #remember(place: number, check: number, values: number): number {
-    const slots = this.#slots;
-    const mask = slots.length / FIELDS - 1;
-    let slot = (place ^ (place >>> 15)) & mask;
-    for (; slots[slot * FIELDS + CHECK] !== FREE; slot = (slot + 1) & mask) {
-      const at = slot * FIELDS;
-      if (slots[at + CHECK] === check && slots[at + PLACE] === place) return at;
-    }
-    slots[slot * FIELDS + PLACE] = place;
-    slots[slot * FIELDS + CHECK] = check;
-    slots[slot * FIELDS + VALUES] = values;
-    if (++this.#rows * 2 > mask + 1) this.#makeRoom(mask + 1);
-    return -1;
-  }
-
-  #makeRoom(slots: number): void {
-    if (slots < MAX_SLOTS) return this.#rebuild(Math.min(MAX_SLOTS, slots * 8), 0);
-    this.#sampleMask ||= 0b11;
-    this.#rebuild(slots, this.#sampleMask);
-    // The sample may take a quarter of the room, so that the next rebuild is far away.
-    if (this.#rows * 8 > slots) this.#sampleMask = this.#sampleMask * 2 + 1;
-  }
-
-  #rebuild(slots: number, sampleMask: number): void {
-    const old = this.#slots;
-    this.#slots = new Int32Array(slots * FIELDS);
-    this.#rows = 0;
-    for (let at = 0; at < old.length; at += FIELDS) {
-      const check = old[at + CHECK]!;
-      if (check !== FREE && (check & sampleMask) === 0)
-        this.#remember(old[at + PLACE]!, check, old[at + VALUES]!);
-    }
+  #rangeOf(table: string): TimeRange {
+    const known = this.#ranges.get(table);
+    if (known !== undefined) return known;
+    if (this.#ranges.size === MAX_TABLES) return { min: -Infinity, max: Infinity };
+    const range = { min: Infinity, max: -Infinity };
+    this.#ranges.set(table, range);
+    return range;
   }
 }
 
@@ -118,45 +97,12 @@ export function differingRowsMessage(table: string, rules: string): string {
   return `different rows for "${table}" have the same timestamp, and a table keeps only one: declare the columns that name their source as tags, as in create table … (ts timestamp, v double) tags (device varchar(32)); use a database with a finer precision if their times were cut; or choose one row with ${rules}`;
 }
 
-function addColumn(digests: Int32Array, vector: Vector, seed: number): void {
-  switch (vector.kind) {
-    case 'f64': {
-      const { data } = vector;
-      for (let row = 0; row < digests.length; row++)
-        if (!Number.isNaN(data[row])) digests[row]! += finished(digestNumber(seed, data[row]!));
-      return;
-    }
-    case 'i64':
-      return addWideColumn(digests, vector, seed);
-    case 'str': {
-      const { bytes, offsets } = vector;
-      for (let row = 0; row < digests.length; row++)
-        if (!isNullString(vector, row))
-          digests[row]! += finished(digestBytes(seed, bytes, offsets[row]!, offsets[row + 1]!));
-    }
-  }
-}
-
-/** A small integer gets the digest of its double, since another batch may hold it as one. */
-function addWideColumn(digests: Int32Array, vector: I64Vector, seed: number): void {
-  const halves = halvesOf(vector);
-  for (let row = 0; row < digests.length; row++) {
-    const low = halves[row * 2]!;
-    const high = halves[row * 2 + 1]!;
-    const value = (vector.unsigned ? high >>> 0 : high) * TWO_32 + (low >>> 0);
-    const mayBeNull = low === 0 || low === -1;
-    if (Number.isSafeInteger(value)) digests[row]! += finished(digestNumber(seed, value));
-    else if (!mayBeNull || vectorValue(vector, row) !== null)
-      digests[row]! += finished(digestWord(digestWord(seed, low), high));
-  }
-}
-
-/** Mixes once more, so that values which two columns exchange do not cancel out in the sum. */
-function finished(digest: number): number {
-  return Math.imul(digest ^ (digest >>> 16), 0x85ebca6b);
-}
-
-/** The low and high 32 bits of each value. */
-function halvesOf({ data }: F64Vector | I64Vector): Int32Array {
-  return new Int32Array(data.buffer, data.byteOffset, data.length * 2);
+function bytesOf({ tables, batch }: RowSet): number {
+  let bytes = SET_BYTES + tables.length * TABLE_BYTES;
+  for (const vector of batch.columns)
+    bytes +=
+      vector.kind === 'str'
+        ? vector.bytes.byteLength + vector.offsets.byteLength
+        : vector.data.byteLength;
+  return bytes;
 }

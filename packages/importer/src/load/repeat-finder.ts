@@ -35,9 +35,16 @@ const MAX_SLOTS = 1 << 21;
 /** A row's content is the digest of its values, and a bit for each column that has one. */
 const [DIGEST, FILLED] = [0, 1];
 const [MIN_CONTENT, MAX_CONTENT] = [0, 2];
-/** The fields of a slot: the table's id, which is never 0, the nanoseconds, and the content. */
-const [TABLE, NANOS, CONTENT] = [0, 1, 2];
-const FIELDS = 4;
+/**
+ * The 32-bit fields of a slot, after the double of its milliseconds: the table's id, which is never 0,
+ * the nanoseconds, and the content.
+ */
+const [TABLE, NANOS, CONTENT] = [2, 3, 4];
+const FIELDS = 6;
+const DOUBLES = FIELDS / 2;
+/** Growing takes most of the time, so it is done in few steps, the last of which reaches `MAX_SLOTS`. */
+const FIRST_SLOTS = 1 << 9;
+const GROWTH = 8;
 
 /** The timestamps of one import. */
 export class RepeatFinder {
@@ -45,8 +52,10 @@ export class RepeatFinder {
   isExact = true;
   #tables = 0;
   #count = 0;
-  #ms = new Float64Array(1024);
-  #slots = new Int32Array(1024 * FIELDS);
+  #capacity = FIRST_SLOTS;
+  /** Two views of the same slots, so that a row needs one line of the CPU's cache. */
+  #slots = new Int32Array(FIRST_SLOTS * FIELDS);
+  #ms = new Float64Array(this.#slots.buffer);
   /** The content of the row that is being added. */
   #digest = 0;
   #filled = 0;
@@ -113,7 +122,7 @@ export class RepeatFinder {
 
   /** The slot that holds this row, or the free one where it belongs. */
   #slotOf(id: number, ms: number, nanos: number): number {
-    const mask = this.#ms.length - 1;
+    const mask = this.#capacity - 1;
     const mixed = Math.imul(
       ms ^ Math.imul(id, 0x85ebca6b) ^ Math.imul(nanos, 0xc2b2ae35) ^ (ms / 2 ** 32),
       0x9e3779b1,
@@ -122,29 +131,31 @@ export class RepeatFinder {
       const found = this.#slots[slot * FIELDS + TABLE];
       if (
         found === 0 ||
-        (found === id && this.#ms[slot] === ms && this.#slots[slot * FIELDS + NANOS] === nanos)
+        (found === id &&
+          this.#ms[slot * DOUBLES] === ms &&
+          this.#slots[slot * FIELDS + NANOS] === nanos)
       )
         return slot;
     }
   }
 
   #put(slot: number, id: number, { ms, nanos }: SeenRow): void {
-    this.#ms[slot] = ms;
+    this.#ms[slot * DOUBLES] = ms;
     this.#slots[slot * FIELDS + TABLE] = id;
     this.#slots[slot * FIELDS + NANOS] = nanos;
     this.#store(this.#slots, slot * FIELDS + CONTENT);
-    if (++this.#count * 2 > this.#ms.length) this.#grow();
+    if (++this.#count * 2 > this.#capacity) this.#grow();
   }
 
   #grow(): void {
-    const [times, slots] = [this.#ms, this.#slots];
-    this.#ms = new Float64Array(times.length * 2);
-    this.#slots = new Int32Array(slots.length * 2);
-    for (let old = 0; old < times.length; old++) {
+    const [times, slots, capacity] = [this.#ms, this.#slots, this.#capacity];
+    this.#capacity *= GROWTH;
+    this.#slots = new Int32Array(this.#capacity * FIELDS);
+    this.#ms = new Float64Array(this.#slots.buffer);
+    for (let old = 0; old < capacity; old++) {
       const at = old * FIELDS;
       if (slots[at + TABLE] === 0) continue;
-      const slot = this.#slotOf(slots[at + TABLE]!, times[old]!, slots[at + NANOS]!);
-      this.#ms[slot] = times[old]!;
+      const slot = this.#slotOf(slots[at + TABLE]!, times[old * DOUBLES]!, slots[at + NANOS]!);
       for (let field = 0; field < FIELDS; field++)
         this.#slots[slot * FIELDS + field] = slots[at + field]!;
     }
