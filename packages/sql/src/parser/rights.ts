@@ -39,9 +39,10 @@ function parseRights(cursor: Cursor): Right[] {
   return [...new Set(cursor.list(parseRight).flat())];
 }
 
-/** right ::= 'read' | 'write' | 'insert' | 'all' */
+/** right ::= 'read' | 'select' | 'write' | 'insert' | 'all' */
 function parseRight(cursor: Cursor): readonly Right[] {
   if (cursor.optionalKeyword('all')) return ['read', 'write'];
+  if (cursor.optionalKeyword('select')) return ['read'];
   if (cursor.optionalKeyword('insert')) return ['insert'];
   const right = (['read', 'write'] as const).find((word) => cursor.atWord(word));
   if (right === undefined) return cursor.fail('read, write, insert or all');

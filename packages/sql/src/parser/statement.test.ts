@@ -206,6 +206,12 @@ test('statements that 2.1.2 does not have', () => {
     rights: ['write'],
     db: '',
   });
+  expect(parseStatement('grant select, insert on d.* to u', { dialect: 33 })).toMatchObject({
+    rights: ['read', 'insert'],
+  });
+  expect(parseStatement('revoke select on d.* from u', { dialect: 2 })).toMatchObject({
+    rights: ['read'],
+  });
   for (const text of ['grant on d.* to u', 'grant read on * to u', 'revoke read on d.* to u'])
     expect(refusal(text).code, text).toBe(534);
   expect(refusal('grant read on d.* with g = 1 to u').code).toBe(512);
