@@ -64,7 +64,7 @@ describe.each([2, 3, 3.3] as const)('in dialect %s', (dialect) => {
     ['customer between ? and ?', [0, 0], []],
     ['customer is not distinct from ?', [0], []],
     ['case customer when ? then true else false end', [0], []],
-    ['customer > ?', [10], dialect !== 2 ? [3] : [1, 2, 3, 4]],
+    ['customer > ?', [10], [3]],
     ['v = ?', [2], [2]],
     ['? is null or customer = ?', ['customer', 'customer'], []],
     ['tbname = ?', ['SN1'], [1]],
@@ -120,8 +120,8 @@ test('other stored statements take bound values', async () => {
   await own.execute('drop alert mine');
 });
 
-test("a literal keeps dialect 3's comparison after a bound number was cached", async () => {
-  const own = await open({ dialect: 3 });
+test("a literal keeps dialect 3.3's comparison after a bound number was cached", async () => {
+  const own = await open({ dialect: 3.3 });
   for (let run = 0; run < 4; run++) {
     expect(await column(own, 'select v from m where customer = ?', 0)).toEqual([]);
     expect(await column(own, 'select v from m where customer = 0')).toEqual([1]);

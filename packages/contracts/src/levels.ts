@@ -311,6 +311,10 @@ export const Level = {
   exactMerges: 41,
   /** Vnodes compute `label_value`. */
   labelValues: 41,
+  /** Vnodes compute `as double`. */
+  integersAsDoubles: 41,
+  /** Vnodes compute `irate` for each series of a group. */
+  seriesInstantRates: 41,
 } as const;
 
 /** The highest level that this build supports. */

@@ -61,16 +61,14 @@ test.each([
   expect([await values(), await values('k')]).toEqual([left, [7]]);
 });
 
-test('in dialect 3, a number is equal only to the string that spells it', async () => {
+test('a word is neither equal to a number, nor less or greater', async () => {
   const { server, values } = await open();
   await server.sql('alter table m add tag site binary(8)');
   await server.sql("update m set site = case when g = 1 then 'north' else '0' end where true");
-  for (const where of ['tbname = 0', 'site in (-0, 7)', 'v > 0 and (0 = tbname or v = 9)'])
+  for (const where of ['tbname = 0', 'site in (1, 7)', 'v > 0 and (0 = tbname or v = 9)'])
     expect(await countOf(server, `delete from m where ${where}`, 3), where).toBe(0);
-  for (const where of ['site <> 1', 'site between 0 and 1', 'site >= -1'])
-    await expect(countOf(server, `delete from m where ${where}`, 3)).rejects.toThrow(
-      'invalid condition',
-    );
+  for (const where of ['site <> 0', 'site between 1 and 2', 'site < 0', 'not site >= -1'])
+    expect(await countOf(server, `delete from m where ${where}`, 3), where).toBe(0);
   await countOf(server, 'delete from m where site = 0', 3);
   expect(await values()).toEqual([1, 2, 3]);
 });

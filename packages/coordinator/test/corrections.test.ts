@@ -152,7 +152,7 @@ test('a statement that is refused changes nothing', async () => {
     ['update m set v = v * 240000 where true', /"v" is INT and cannot hold '2147520000'/],
     ["update m set s = concat(s, 'too long') where true", /NCHAR\(8\)/],
     ["update m set v = 'many' where true", /cannot hold 'many'/],
-    ['update m set big = big + 1 where true', /may be rounded/],
+    ['update m set big = big + 1.0 where true', /may be rounded/],
     ['update m set ts = ts + 1s where true', /identifies a row/],
     ['update m set v = 1, v = 2 where true', /set twice/],
     ['update m set v = 5 and f = 2 where true', /by commas/],
@@ -167,9 +167,7 @@ test('a statement that is refused changes nothing', async () => {
     ['update m set v = 1', /where true/],
   ] as const)
     await expect(run(text), text).rejects.toMatchObject({ detail: expect.stringMatching(reason) });
-  await expect(runner(server.coordinator, 3)('delete from m where s < 5')).rejects.toThrow(
-    'invalid condition',
-  );
+  expect(await runner(server.coordinator, 3)('delete from m where s < 5')).toBe(0);
   expect(await runner(server.coordinator, 3)('delete from m where s = 0')).toBe(0);
   expect(await runner(server.coordinator, 3)('delete from m where s not in (0) and v = 0')).toBe(0);
   await expect(

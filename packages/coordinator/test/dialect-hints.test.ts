@@ -45,9 +45,9 @@ test.each<[Dialect, Dialect, string]>([
 test.each([
   'selec 1',
   'select s * 2, nothing from m',
-  // Dialect 3 would accept these, but mix the tables.
+  // These errors name their own remedy.
   'select diff(v) from m',
-  'select irate(v) from m group by g',
+  'select twa(v) from m group by g',
   "insert into a values ('2025-03-10 05:00', 'x', 'x')",
   "create table z using m tags ('x', true)",
   'create view twice as select v, v from a',

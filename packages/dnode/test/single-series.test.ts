@@ -1,4 +1,4 @@
-/** Frequent selects share the check behind the warning about several tables in one group. */
+/** Frequent selects share the check behind the refusal of several tables in one group. */
 import { Coordinator } from '@tdnode/coordinator';
 import { allRowsOf, startCluster } from '@tdnode/testcluster';
 import { ManualClock, sql } from '@tdnode/testkit';
@@ -28,9 +28,14 @@ async function withDevices() {
   const coordinator = new Coordinator(options);
   const select = async (rest: string) => {
     fragments = 0;
-    const result = await coordinator.execute(Buffer.from(`select twa(v) from m ${rest}`), CONTEXT);
-    await allRowsOf(result.batches);
-    return { isWarned: result.warning !== undefined, fragments };
+    try {
+      const text = Buffer.from(`select twa(v) from m ${rest}`);
+      await allRowsOf((await coordinator.execute(text, CONTEXT)).batches);
+      return { isRefused: false, fragments };
+    } catch (error) {
+      if (!String(error).includes('several tables')) throw error;
+      return { isRefused: true, fragments };
+    }
   };
   const repeat = async (rest: string) => {
     for (let run = 0; run < FREQUENT; run++) await select(rest);
@@ -38,29 +43,29 @@ async function withDevices() {
   return { addTable, clock, select, repeat };
 }
 
-test('frequent selects of any device run no check, and warn of a new table in the next period', async () => {
+test('frequent selects of any device run no check, and notice a new table in the next period', async () => {
   const { addTable, clock, select, repeat } = await withDevices();
   await repeat('where dev = 1');
-  expect(await select('where dev = 2')).toEqual({ isWarned: false, fragments: 1 });
+  expect(await select('where dev = 2')).toEqual({ isRefused: false, fragments: 1 });
   await addTable('second', 2);
   clock.advance(PERIOD_MS);
-  expect(await select('where dev = 2')).toMatchObject({ isWarned: true });
+  expect(await select('where dev = 2')).toMatchObject({ isRefused: true });
 });
 
-test('an occasional select warns of a new table at once', async () => {
+test('an occasional select notices a new table at once', async () => {
   const { addTable, select } = await withDevices();
-  expect(await select('where dev = 2')).toMatchObject({ isWarned: false });
+  expect(await select('where dev = 2')).toMatchObject({ isRefused: false });
   await addTable('second', 2);
-  expect(await select('where dev = 2')).toMatchObject({ isWarned: true });
+  expect(await select('where dev = 2')).toMatchObject({ isRefused: true });
 });
 
 test('if one device has two tables, only the answers for the others are reused', async () => {
   const { addTable, select, repeat } = await withDevices();
   await addTable('second', 2);
   await repeat('where dev = 1');
-  expect(await select('where dev = 1')).toEqual({ isWarned: false, fragments: 1 });
+  expect(await select('where dev = 1')).toEqual({ isRefused: false, fragments: 1 });
   await repeat('where dev = 2');
-  expect(await select('where dev = 2')).toMatchObject({ isWarned: true });
+  expect(await select('where dev = 2')).toMatchObject({ isRefused: true });
 });
 
 test.each(['where dev in (1, 2)', 'where dev >= 1', 'where dev <> 1', 'where dev = 1 or site = 0'])(
@@ -69,6 +74,6 @@ test.each(['where dev in (1, 2)', 'where dev >= 1', 'where dev <> 1', 'where dev
     const { select, repeat } = await withDevices();
     await repeat('where dev = 1');
     await repeat(rest);
-    expect(await select(rest)).toMatchObject({ isWarned: true });
+    expect(await select(rest)).toMatchObject({ isRefused: true });
   },
 );

@@ -14,10 +14,11 @@ export type {
 } from './scan.ts';
 export { TABLE_NAME } from './scan.ts';
 export { spellingsOf } from './dialect/dialect-2-conditions.ts';
+export { mergesTablesIn } from './dialect/dialects.ts';
 export { isMixedSeriesRefusal } from './dialect/dialect-2.ts';
 export { PlanCache } from './plan/plan-cache.ts';
 export { describeInSteps, planInSteps, planSelect } from './plan/plan-select.ts';
-export { mixedSeriesWarning } from './plan/series-checks.ts';
+export { findMixingCall, mixedSeriesError, mixedSeriesWarning } from './plan/series-checks.ts';
 export type { ResultRows } from './plan/plan-steps.ts';
 export type {
   ListedColumn,

@@ -190,6 +190,7 @@ test.each<[string, Value[][]]>([
     [
       ['aa', 2],
       ['ab', 1],
+      [null, 1],
       ['', 1],
     ],
   ],
@@ -228,7 +229,7 @@ test.each<[string, Value[][]]>([
     'select first(ts) as ts, s from t1 group by s order by ts desc limit 2',
     [
       [at(3), ''],
-      [at(1), 'ab'],
+      [at(2), null],
     ],
   ],
   [

@@ -1,6 +1,6 @@
 /** A value that makes a stream's select fail concerns only its own partition and windows. */
 import { expect, test } from 'vitest';
-import { openSite, put, streamOf } from './stream-site.ts';
+import { hour, openSite, put, streamOf } from './stream-site.ts';
 
 /** Its cube overflows a BIGINT. */
 const HUGE = 2_000_000_000;
@@ -70,3 +70,27 @@ test.each([
     expect((await site.rows('select x from r')).flat()).toEqual(results);
   },
 );
+
+test('a stored stream with twa leaves out a partition that mixes tables, and says so', async () => {
+  const site = await openSite();
+  const stream = streamOf('select _wstart, twa(v) as x from m partition by s interval(1h)');
+  await expect(site.rows(stream)).rejects.toThrow('several tables');
+  await site.run(
+    `insert into a (ts, v, s) values (${hour(0)}, 1, 'own') (${hour(1)}, 2, 'both')`,
+    `insert into b (ts, v, s) values (${hour(1.5)}, 900, 'both')`,
+    `restore statement as ${stream}`,
+  );
+  expect(await site.rows('select x from r')).toEqual([[1]]);
+  const error = expect.stringContaining('partition by tbname');
+  expect(await site.health()).toEqual({ status: 'failing', error });
+});
+
+test('dialect 2 subtracts long integers before it rounds', async () => {
+  const site = await openSite('', { sqlDialect: 2 });
+  await site.run(
+    'create table wide (ts timestamp, n bigint)',
+    `insert into wide values (${hour(0)}, 1700000000123456700) (${hour(0.5)}, 1700000000123456789)`,
+    'create table r as select last(n) - first(n) as x from wide interval(1h)',
+  );
+  expect(await site.rows('select x from r')).toEqual([[89]]);
+});

@@ -7,7 +7,7 @@ test.each([
   [2, 'ms', 'm partition by tbname interval(1h)'],
   [2, 'us', 'a interval(1h)'],
   [3, 'ns', 'm where v < 500 partition by tbname interval(1h)'],
-  [3, 'ms', 'm partition by g interval(1h)'],
+  [3.3, 'ms', 'm partition by g interval(1h)'],
   [3.3, 'ms', 'a interval(2h) sliding(1h)'],
 ])('dialect %s, in %s, from %s', async (sqlDialect, precision, source) => {
   const site = await openSite(`precision '${precision}'`, { sqlDialect });

@@ -34,7 +34,8 @@ export const scalarName = nameFrom({
     pg shift, pg sinh, pg split_part, pg sqrt, pg substr, pg tanh, pg time to_char, pg to_hex,
     pg translate, pg trunc, pg width_bucket, pg write, row value`),
   [Level.zonedBuckets]: names(`pg zoned bucket`),
-  [Level.labelValues]: names(`label_value`),
+  // This is also the entry of `integersAsDoubles`.
+  [Level.labelValues]: names(`as double, label_value`),
 });
 
 /** From this level on, vnodes can compute any expression. */
@@ -63,4 +64,5 @@ export const aggregateName = nameFrom({
     twa sliding, twa_area, value at mode`),
   // This is also the entry of `bucketQuantiles`.
   [Level.seriesRates]: names(`histogram_quantile, rate by series`),
+  [Level.seriesInstantRates]: names(`irate by series`),
 });

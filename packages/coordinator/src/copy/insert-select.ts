@@ -24,7 +24,7 @@ import {
 } from '@tdnode/common';
 import type { MnodeService, RowSet, Session, TableMeta } from '@tdnode/contracts';
 import { QueryMemory, sliceBatch } from '@tdnode/query';
-import { rightToInsert, type InsertSelect } from '@tdnode/sql';
+import { rightToInsert, type InsertSelect, type SelectStatement } from '@tdnode/sql';
 import { mnodeFor } from '../access/user-tables.ts';
 import { killable } from '../sessions/killable.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
@@ -61,7 +61,8 @@ export async function executeInsertSelect(
   const markExactNames = await findExactNames(statement.select, session, select.mnode);
   const query = await lookUpSelect(markExactNames(statement.select), session, select);
   const mustBuffer = readsTarget(query, table);
-  const result = await executeSelect(query.statement, session, select, account);
+  const inserted: SelectStatement = { ...query.statement, isInserted: true };
+  const result = await executeSelect(inserted, session, select, account);
   const sources = result.columns.map(({ type, precision: own }) => ({
     type,
     precision: own ?? result.precision,

@@ -43,7 +43,7 @@ function fitsAsItIs({ data }: F64Vector, rows: number, { name, type }: Column): 
     if (isWide && Math.abs(value) > Number.MAX_SAFE_INTEGER)
       throw invalidOperation(
         'invalid value',
-        `"${name}" would get ${value}, which was computed as a double and may be rounded; dialect 3 computes integers exactly`,
+        `"${name}" would get ${value}, which was computed as a double and may be rounded; compute it from integers, or cast it to the column's type`,
       );
     fits &&= Number.isFinite(value) && numberMismatch(value, type) === undefined;
   }

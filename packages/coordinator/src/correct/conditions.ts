@@ -1,12 +1,11 @@
 /** Examines the conditions of `update` and `delete`. Pure. */
-import { invalidOperation, isTextType, type Column } from '@tdnode/common';
+import type { Column } from '@tdnode/common';
 import type { PlanTable } from '@tdnode/query';
 import {
   asLiterals,
   build,
   conjunctsOf,
   mapParts,
-  partsOf,
   printExpression,
   someExpression,
   type Expression,
@@ -51,41 +50,6 @@ function hasSubquery(condition: Expression): boolean {
 }
 
 /**
- * Dialect 3 compares a string with a number as numbers, so that `site = 0` holds for every site
- * whose name is a word. To keep a delete or update from matching all of those, this returns
- * `site = 0 and site = '0'`: the condition, and a copy with those numbers as strings.
- */
-export function narrowedForStrings(condition: Expression, table: PlanTable): Expression {
-  const asStrings = withoutNumbersForStrings(condition, table);
-  const isSame = printExpression(asStrings) === printExpression(condition);
-  return isSame ? condition : build.allOf([condition, asStrings]);
-}
-
-/** Throws if a string is compared with a number in another way than by `=` or `in`. */
-function withoutNumbersForStrings(condition: Expression, table: PlanTable): Expression {
-  const parts = partsOf(condition);
-  const isString = (part: Expression): boolean =>
-    part.kind === 'column' &&
-    (part.name === 'tbname' ||
-      [table.schema.tags, table.schema.columns].some((list) =>
-        list.some(({ name, type }) => name === part.name && isTextType(type)),
-      ));
-  const isNumber = (part: Expression): boolean =>
-    part.kind === 'number' || (part.kind === 'unary' && isNumber(part.operand));
-  const isComparison =
-    condition.kind === 'binary'
-      ? /^(?:[<>]=?|=|<>|is distinct from)$/.test(condition.op)
-      : condition.kind === 'in' || condition.kind === 'between';
-  if (!isComparison || !parts.some(isString) || !parts.some(isNumber))
-    return mapParts(condition, (part) => withoutNumbersForStrings(part, table));
-  if (condition.kind !== 'in' && (condition.kind !== 'binary' || condition.op !== '='))
-    throw refused(
-      `${printExpression(asLiterals(condition))} compares a string with a number; quote the number or cast the string`,
-    );
-  return mapParts(condition, (part) => (isNumber(part) ? numberAsString(part) : part));
-}
-
-/**
  * Turns a number literal into a string literal with the same signs and digits. A bound parameter
  * keeps the digits that its client sent.
  */
@@ -103,8 +67,4 @@ export function namesIn(expression: Expression): string[] {
   };
   visit(expression);
   return names;
-}
-
-function refused(detail: string): Error {
-  return invalidOperation('invalid condition in delete or update', detail);
 }

@@ -1,5 +1,5 @@
 /** What `update`, `delete` and `drop tables` share: their table, one value of `now`, and the selects that they run. */
-import { POSTGRES_DIALECT, clockAsOf, type Account } from '@tdnode/common';
+import { clockAsOf, type Account } from '@tdnode/common';
 import { storedTable, type PlanTable } from '@tdnode/query';
 import {
   build,
@@ -19,7 +19,6 @@ import {
 import type { RunningQuery } from '../sessions/running-work.ts';
 import type { ZonedSession } from '../sessions/sessions.ts';
 import { TableAccess } from '../tables/table-access.ts';
-import { narrowedForStrings } from './conditions.ts';
 import type { SharedChange } from './shared-change.ts';
 import { UndoEntry } from './undo-entry.ts';
 
@@ -69,10 +68,9 @@ export async function openCorrection(
   const table = storedTable(name, planEnvironment);
   const warnings = new Set<string>();
   const environment = { ...shared, clock, changed, change: { tableUid: table.uid, warnings } };
-  const comparesStringsAsNumbers = session.dialect !== 2 && session.dialect !== POSTGRES_DIALECT;
   return {
     table,
-    where: comparesStringsAsNumbers ? narrowedForStrings(where, table) : where,
+    where,
     markExactNames: await findExactNames(readsOf(statement), session, shared.mnode),
     session,
     environment,

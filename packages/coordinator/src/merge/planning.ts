@@ -112,7 +112,7 @@ export function planRequestOf(
   environment: PlanEnvironment,
 ): PlanRequest {
   const { db, user, dialect, version, precision, now, keepColumnName } = environment;
-  const { memoryBudgetBytes, featureLevel, isStored, historyDays } = environment;
+  const { memoryBudgetBytes, featureLevel, isStored, isCorrection, historyDays } = environment;
   const tables = new Map<string, RightsChecked<PlanTable> | undefined>();
   const listings = new Map<string, Listing | undefined>();
   const vgroups = new Map<string, readonly number[]>();
@@ -126,6 +126,7 @@ export function planRequestOf(
     user,
     dialect,
     isStored,
+    isCorrection,
     version,
     precision,
     now,

@@ -27,6 +27,9 @@ import {
 } from '@tdnode/contracts';
 import {
   thresholds,
+  findMixingCall,
+  mergesTablesIn,
+  mixedSeriesError,
   mixedSeriesWarning,
   type PlanCache,
   type PlanEnvironment,
@@ -172,7 +175,7 @@ interface SelectRun extends ResolvedSelect {
   readonly account: Account;
   /** Set by the first of its plans that has one; subqueries may run while it is planned. */
   warning?: string | undefined;
-  /** The same for calls that have merged several tables into one series. */
+  /** The same for calls of dialect 3.3 that have merged several tables into one series. */
   seriesWarning?: string | undefined;
   /** Set for `explain`. */
   readonly planning?: PlanningTime;
@@ -180,16 +183,14 @@ interface SelectRun extends ResolvedSelect {
 
 function startQuery(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
   const { seriesChecks = [] } = plan;
-  // A continuous query has no client to warn.
-  const hasChecks = seriesChecks.length > 0 && run.environment.readsExpired !== true;
   const isWarned = (run.seriesWarning ?? plan.warning) !== undefined;
-  if (!hasChecks && !isWarned) return startInVgroups(plan, run);
-  return startWithChecks(plan, hasChecks ? seriesChecks : [], run);
+  if (seriesChecks.length === 0 && !isWarned) return startInVgroups(plan, run);
+  return startWithChecks(plan, seriesChecks, run);
 }
 
 /**
- * Runs the series checks beside the query. The result waits for them, because most protocols send a
- * warning before the rows.
+ * Runs the series checks beside the query. The result waits for them, since no row may be
+ * sent before a refusal, and most protocols send a warning before the rows.
  */
 async function startWithChecks(
   plan: QueryPlan,
@@ -204,13 +205,21 @@ async function startWithChecks(
 async function runChecks(checks: readonly SeriesCheck[], run: SelectRun): Promise<void> {
   const read: RunForPlanner = async (one) =>
     readForPlanner(await startAsGiven(one, run), one, run.account);
-  const { clock, singleSeries = new SingleSeries(clock) } = run.environment;
+  const { clock, readsExpired } = run.environment;
+  const mergesTables = mergesTablesIn(run.session.dialect);
+  // A continuous query has no client to warn.
+  if (mergesTables && readsExpired === true) return;
+  // Its results are stored, so it must not rely on an earlier select's answer.
+  const shared = readsExpired === true ? undefined : run.environment.singleSeries;
+  const singleSeries = shared ?? new SingleSeries(clock);
   for (const check of checks) {
     if (run.seriesWarning !== undefined) return;
     const plan = await withChosenVgroups(check.plan, run, { isShown: false });
     if (await singleSeries.isProven(plan, read)) continue;
-    const warning = await mixedSeriesWarning(check, await startAsGiven(plan, run));
-    run.seriesWarning ??= warning;
+    const name = await findMixingCall(check, await startAsGiven(plan, run));
+    if (name === undefined) continue;
+    if (!mergesTables) throw mixedSeriesError(name);
+    run.seriesWarning ??= mixedSeriesWarning(name);
   }
 }
 

@@ -11,11 +11,11 @@ import {
 import type { RunForPlanner } from '../merge/planning.ts';
 import { resultOf } from './settle-parts.ts';
 
-/** How long an answer is reused, and so how late the warning about a new table can be. */
+/** How long an answer is reused, and so how late a new table can be noticed. */
 const PERIOD_MS = 5000;
 /**
  * The first this many similar selects of a period always ask the vnodes, so that a person who tries
- * out queries gets exact warnings.
+ * out queries gets exact answers.
  */
 const EXACT_SELECTS = 16;
 /** Asking for one select costs about as much as listing the tags of this many tables. */
@@ -41,10 +41,10 @@ interface Period {
 
 /**
  * Finds out from tags alone whether each group of a select has at most one table. If it has more, a
- * function of consecutive rows mixes their series, and the select gets a warning.
+ * function of consecutive rows would mix their series.
  *
  * Asking the vnodes adds a sixth to a short select, so frequent selects share answers for
- * `PERIOD_MS`. Only the answer "one table" is reused: a warning is always based on the present
+ * `PERIOD_MS`. Only the answer "one table" is reused: a refusal is always based on the present
  * rows.
  */
 export class SingleSeries {

@@ -43,8 +43,7 @@ export async function withAcceptingDialect(
 
 function isWorthTrying(error: TaosError, sent: SentStatement): boolean {
   if (!isOwnAndShort(sent, error)) return false;
-  // This error already names its remedy. A dialect that accepts the select would mix the rows of
-  // different tables, which is rarely meant.
+  // This error already names its remedy.
   if (isMixedSeriesRefusal(error)) return false;
   // Of all tables, only system tables depend on the dialect.
   if (error.code === ErrorCode.MND_INVALID_TABLE_NAME)

@@ -1,10 +1,10 @@
-import { isCalendarUnit, isTextType, ticksOfText } from '@tdnode/common';
+import { isCalendarUnit, isTextType, SqlType, ticksOfText } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
-import { isIntegral } from '../functions/types.ts';
+import { isIntegral, isNumeric } from '../functions/types.ts';
 import type { Expr } from '../logical/expr.ts';
 import { badArgument, literalText } from '../scalar/literals.ts';
 import { roleAt, type ArgumentRole, type ScalarFunction } from '../scalar/scalar-function.ts';
-import { TIMESTAMP } from '../scalar/value-types.ts';
+import { DOUBLE, TIMESTAMP } from '../scalar/value-types.ts';
 import { asAlternatives, textConstant } from './comparison.ts';
 import type { BindContext } from './context.ts';
 import { asCondition } from './conversions.ts';
@@ -29,7 +29,21 @@ export function bindArguments(
   });
   const misuse = context.environment.isStored ? undefined : definition.misuse?.(args);
   if (misuse !== undefined) throw badArgument(`${definition.name}: ${misuse}`);
-  return definition.roles[0] === 'alternative' ? asAlternatives(args, written, context) : args;
+  if (definition.roles[0] !== 'alternative') return args;
+  const alternatives = asAlternatives(args, written, context);
+  const ordersNumbers =
+    definition.ordersArguments === true && !context.dialect.isLenient && areNumbers(alternatives);
+  return ordersNumbers ? alternatives.map((one) => withoutText(one, context)) : alternatives;
+}
+
+/** Whether values are compared as numbers. Beside a time, strings and numbers are times. */
+function areNumbers(values: readonly Expr[]): boolean {
+  const types = values.map(({ type }) => type);
+  return types.some(isNumeric) && !types.includes(SqlType.TIMESTAMP);
+}
+
+function withoutText(value: Expr, { exprs }: BindContext): Expr {
+  return isTextType(value.type) ? exprs.call('cast', [value], DOUBLE) : value;
 }
 
 function converted(value: Expr, role: ArgumentRole, context: BindContext): Expr {

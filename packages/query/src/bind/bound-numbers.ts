@@ -1,7 +1,6 @@
 /**
  * Comparisons of a text with a number that a client has bound as a parameter. Dialect 3 normally
- * reads a text as the number that it starts with, so `customer = ?` with 0 would hold for all
- * customers.
+ * compares them as numbers, so `customer = ?` with 7 would also hold for the customer `007`.
  */
 import { isTextType } from '@tdnode/common';
 import { boundNumberText, type Expression } from '@tdnode/sql';
@@ -9,14 +8,13 @@ import type { Expr } from '../logical/expr.ts';
 import { DOUBLE } from '../scalar/value-types.ts';
 import { textConstant } from './comparison.ts';
 import type { BindContext } from './context.ts';
+import { ORDERED } from './conversions.ts';
 
 /** An operand of a comparison. */
 export interface Operand {
   readonly value: Expr;
   readonly written: Expression;
 }
-
-const ORDERED: ReadonlySet<string> = new Set(['<', '<=', '>', '>=']);
 
 /**
  * Converts an operand for its comparison with `other`, if one is a text and the other a bound
@@ -30,7 +28,9 @@ export function besideBound(
   context: BindContext,
 ): Expr {
   const { value } = operand;
-  if (ORDERED.has(op) && context.dialect.convertsOperands) {
+  if (ORDERED.has(op)) {
+    // The other dialects treat every number in this way.
+    if (!context.dialect.isLenient) return value;
     const isBesideNumber =
       !isTextType(other.value.type) && boundNumberText(other.written) !== undefined;
     return isBesideNumber && isTextType(value.type)

@@ -54,7 +54,8 @@ function readNumber(text: string, isFloat: boolean): Constant {
 }
 
 function foldedNumber(isInteger: boolean, value: number | bigint): Constant {
-  const overflows = typeof value === 'bigint' ? !isInt64(value) : Math.abs(value) >= 2 ** 63;
+  // The negation also accepts the NaN of a remainder by 0.
+  const overflows = typeof value === 'bigint' ? !isInt64(value) : !(Math.abs(value) < 2 ** 63);
   return { isInteger: isInteger && !overflows, value };
 }
 
@@ -66,6 +67,9 @@ function foldBinary(op: string, left: Constant, right: Constant): Constant | und
   const a = Number(left.value);
   const b = Number(right.value);
   const isInteger = left.isInteger && right.isInteger;
+  const exact = isInteger ? foldIntegers(op, BigInt(left.value), BigInt(right.value)) : undefined;
+  if (exact !== undefined && isInt64(exact))
+    return { isInteger, value: Number.isSafeInteger(Number(exact)) ? Number(exact) : exact };
   switch (op) {
     case '+':
       return foldedNumber(isInteger, a + b);
@@ -77,6 +81,22 @@ function foldBinary(op: string, left: Constant, right: Constant): Constant | und
       return { isInteger: false, value: a / b };
     case '%':
       return foldedNumber(isInteger, a % b);
+    default:
+      return undefined;
+  }
+}
+
+/** Undefined if the result is no integer. */
+function foldIntegers(op: string, a: bigint, b: bigint): bigint | undefined {
+  switch (op) {
+    case '+':
+      return a + b;
+    case '-':
+      return a - b;
+    case '*':
+      return a * b;
+    case '%':
+      return b === 0n ? undefined : a % b;
     default:
       return undefined;
   }

@@ -70,12 +70,7 @@ export interface Dialect {
    * TaosError.
    */
   readonly explicit: (select: ExplicitSelect, scope: Scope) => ExplicitSelect;
-  /** The `where` of `explicit(select)`, which is all that the plan cache and `delete` need. */
-  readonly where: (
-    select: Pick<SelectBranch, 'where' | 'groupBy'>,
-    scope: Scope,
-  ) => Expression | undefined;
-  /** The same for the condition of a join. */
+  /** Rewrites a condition as `explicit` does that of `where`. */
   readonly condition: (condition: Expression, scope: Scope) => Expression;
   /** Binds an expression that has a meaning of its own in the dialect; undefined for any other. */
   readonly expression?: (expression: Expression, site: Site) => Expr | undefined;
@@ -93,8 +88,8 @@ export interface Dialect {
   readonly typing?: Typing;
   /** NULL sorts after all values, unless `order by` places it. */
   readonly hasNullsHigh: boolean;
-  /** Arithmetic on integers gives integers, not doubles. */
-  readonly hasExactIntegers: boolean;
+  /** For `shown as double`, see `exact-integers.ts`. */
+  readonly integerArithmetic: 'exact' | 'shown as double' | 'in doubles';
   /** Strings and BOOL are numbers where a number is expected; see `conversions.ts`. */
   readonly convertsOperands: boolean;
   /** `order by` and `limit` after `union all` belong to its last select. */
@@ -114,6 +109,8 @@ export interface Dialect {
    * number to the string of a fill. It also lets windows of months slide.
    */
   readonly isLenient: boolean;
+  /** `diff`, `irate`, `twa` and similar functions merge the tables of a group into one series. */
+  readonly mergesTables: boolean;
   /** `diff` gives BIGINT or DOUBLE, whatever the width of its input. */
   readonly widensDifferences: boolean;
   /** `fill` also fills the columns that are selected beside a selector. */
@@ -198,6 +195,8 @@ export interface ResultField extends FormerlyNamed {
   readonly visibility: Visibility;
   /** A computed DOUBLE, whose last digits may be rounding error. */
   readonly isComputed: boolean;
+  /** The field is the exact form of a DOUBLE; see `exact-integers.ts`. */
+  readonly isShownAsDouble?: true;
 }
 
 /**

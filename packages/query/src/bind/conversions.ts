@@ -1,4 +1,4 @@
-/** The conversions that dialects make without a cast. In dialect 2 each of these returns its input. */
+/** The conversions that dialects make without a cast. Dialect 2 makes only those of comparisons. */
 import { isFloatType, isTextType, SqlType } from '@tdnode/common';
 import { isNumeric } from '../functions/types.ts';
 import type { Expr } from '../logical/expr.ts';
@@ -12,34 +12,50 @@ import {
   isBool,
   isNullLiteral,
   isText,
+  typeOf,
 } from '../scalar/value-types.ts';
 import type { BindContext } from './context.ts';
+import { exactBeside } from './exact-integers.ts';
 
 const TINYINT: ValueType = { type: SqlType.TINYINT, bytes: 1 };
 
-/** A BOOL as 0 or 1, and a string as the number that it starts with, in the type `wanted`. */
-export function asNumber(value: Expr, { dialect, exprs }: BindContext, wanted = DOUBLE): Expr {
-  if (!dialect.convertsOperands || isNullLiteral(value)) return value;
-  if (isBool(value)) return exprs.call('cast', [value], TINYINT);
-  return isTextType(value.type) ? exprs.call('lenient cast', [value], wanted) : value;
+/** The comparisons that need an order. */
+export const ORDERED: ReadonlySet<string> = new Set(['<', '<=', '>', '>=']);
+
+/** A string as a number of the type `wanted`: NULL if it is none, except in a lenient dialect. */
+function textAsNumber(value: Expr, { dialect, exprs }: BindContext, wanted: ValueType): Expr {
+  return exprs.call(dialect.isLenient ? 'lenient cast' : 'cast', [value], wanted);
 }
 
-/** A string as a condition: true if it starts with a number other than 0. */
+/** A BOOL as 0 or 1, and a string as a number of the type `wanted`. */
+export function asNumber(value: Expr, context: BindContext, wanted = DOUBLE): Expr {
+  const { dialect, exprs } = context;
+  if (!dialect.convertsOperands || isNullLiteral(value)) return value;
+  if (isBool(value)) return exprs.call('cast', [value], TINYINT);
+  return isTextType(value.type) ? textAsNumber(value, context, wanted) : value;
+}
+
+/** A string as a condition: true if it is a number other than 0. */
 export function asCondition(value: Expr, context: BindContext): Expr {
   return isTextType(value.type) ? asNumber(value, context) : value;
 }
 
-/** A value as it is compared with `other`: beside a number, a string is a number. */
-export function comparedWith(value: Expr, other: Expr, context: BindContext): Expr {
-  if (!isTextType(value.type) || !isNumeric(other.type)) return value;
+/**
+ * Whether `op` compares a string with a number as numbers. For equality, dialect 2 compares the
+ * string with the number's digits instead.
+ */
+export function comparesAsNumbers(op: string, { dialect }: BindContext): boolean {
+  return dialect.convertsOperands || ORDERED.has(op);
+}
+
+/** A value as `op` compares it with `other`. */
+export function comparedWith(op: string, value: Expr, other: Expr, context: BindContext): Expr {
+  if (!isTextType(value.type)) return exactBeside(value, other);
+  if (!isNumeric(other.type) || !comparesAsNumbers(op, context)) return value;
   // A DOUBLE would not tell a long integer from its neighbours.
   const isLong = other.kind === 'constant' && typeof other.value === 'bigint';
-  const wanted = isLong ? { type: other.type, bytes: other.bytes } : DOUBLE;
-  return asNumber(
-    value,
-    context,
-    other.type === SqlType.FLOAT ? { type: other.type, bytes: 4 } : wanted,
-  );
+  const takesOwnType = isLong || other.type === SqlType.FLOAT;
+  return textAsNumber(value, context, takesOwnType ? typeOf(other) : DOUBLE);
 }
 
 /** The results of a `case`, converted as those of `iif` are if they have no common type. */
@@ -83,7 +99,9 @@ export function comparable(
   b: Expr,
   context: BindContext,
 ): readonly [Expr, Expr] {
-  return context.dialect.typing?.comparable(op, a, b, context) ?? [a, b];
+  return (
+    context.dialect.typing?.comparable(op, a, b, context) ?? [exactBeside(a, b), exactBeside(b, a)]
+  );
 }
 
 /** The values that a clause puts into one column. */

@@ -6,10 +6,11 @@ import type { AggregateCall, AggregateNode } from '../logical/nodes.ts';
 import { INTERVAL } from '../scalar/value-types.ts';
 import { textConstant } from './comparison.ts';
 import type { BindContext } from './context.ts';
+import { exactForm } from './exact-integers.ts';
 
 /** The value by which a value is compared, sorted and grouped. */
 export function comparedForm(value: Expr, context: BindContext): Expr {
-  if (value.logical !== 'interval') return value;
+  if (value.logical !== 'interval') return exactForm(value);
   return context.exprs.call(
     'pg interval adjust',
     [value, textConstant('justify_interval', context)],

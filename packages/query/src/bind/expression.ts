@@ -50,8 +50,17 @@ import {
   asResults,
   asTruth,
   comparedWith,
+  comparesAsNumbers,
+  ORDERED,
 } from './conversions.ts';
 import { besideTicks, dateArithmetic, fieldOfDuration } from './dates.ts';
+import {
+  callExactly,
+  exactForm,
+  exactOperand,
+  isShownAsDouble,
+  shownAsDouble,
+} from './exact-integers.ts';
 import { explainUnknownFunction } from './unknown-function.ts';
 import { ARITHMETIC_REASON, bareInvalid } from './refuse.ts';
 import { isOpenParameter, lacksValue, parameterAs } from './open-parameters.ts';
@@ -60,7 +69,6 @@ import { mentionsColumns } from './syntax.ts';
 
 const ARITHMETIC: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%']);
 const BITWISE: ReadonlySet<string> = new Set(['&', '|', '^', '<<', '>>']);
-const ORDERED: ReadonlySet<string> = new Set(['<', '<=', '>', '>=']);
 
 /** Binds an expression. Throws TaosError if it is invalid. */
 export function bindExpression(expression: Expression, site: Site): Expr {
@@ -99,7 +107,7 @@ export function bindCommonExpression(expression: Expression, site: Site): Expr {
       const value = bindExpression(expression.operand, site);
       const operand = { value, written: expression.operand };
       const [low, high] = [expression.low, expression.high].map((one) =>
-        operandBeside(one, value, site),
+        operandBeside('<=', one, value, site),
       );
       return exprs.call('and', [
         compared('>=', operand, low!, site),
@@ -169,8 +177,7 @@ export function ticksOfDuration(
 
 /** Integers beyond 64 bits are doubles. */
 function numberConstant(value: number | bigint, isFloat: boolean, { exprs }: BindContext): Expr {
-  const isOut = typeof value === 'bigint' && (value <= -(2n ** 63n) || value >= 2n ** 64n - 1n);
-  return isFloat || isOut
+  return isFloat || isBeyond64Bits(value)
     ? exprs.constant(Number(value), DOUBLE)
     : exprs.constant(value, typeOfNumber(value));
 }
@@ -204,7 +211,7 @@ function bindUnary({ op, operand }: Unary, site: Site): Expr {
   if (op === '~') return context.exprs.call(op, [asInteger(bound, context)]);
   const value = asNumber(bound, context);
   if (value.kind !== 'constant' || !isNumber(value) || value.value instanceof Uint8Array)
-    return arithmetic('negative', [value], context);
+    return arithmetic('negative', [value], [operand], context);
   return value.value === null
     ? value
     : numberConstant(-value.value, value.type === SqlType.DOUBLE, context);
@@ -228,7 +235,7 @@ function bindBinary(expression: Binary, site: Site): Expr {
     return exprs.call(op, [bindExpression(left, site), bindExpression(right, site)]);
   if (ORDERED.has(op) && left.kind === 'binary' && MIRRORED.has(left.op))
     throw invalidOperation('invalid expression', 'a < b < c is written a < b and b < c');
-  const [first, second] = bindCompared(left, right, site);
+  const [first, second] = bindCompared(op, left, right, site);
   return compared(op, { value: first, written: left }, { value: second, written: right }, site);
 }
 
@@ -238,11 +245,11 @@ function compared(op: string, first: Operand, second: Operand, site: Site): Expr
   const right = { ...second, value: besideTicks(second, first, site) };
   const a = besideBound(op, left, right, context);
   const b = besideBound(op, right, left, context);
-  return context.exprs.call(op, [comparedWith(a, b, context), comparedWith(b, a, context)]);
+  return context.exprs.call(op, [comparedWith(op, a, b, context), comparedWith(op, b, a, context)]);
 }
 
-function operandBeside(written: Expression, other: Expr, site: Site): Operand {
-  return { value: bindBeside(written, other, site), written };
+function operandBeside(op: string, written: Expression, other: Expr, site: Site): Operand {
+  return { value: bindBeside(op, written, other, site), written };
 }
 
 /** A column's name in quotes is a string. It is taken for a mistake if only literals are tested against it. */
@@ -292,13 +299,25 @@ function bindArithmetic(expression: Binary, site: Site): Expr {
         `${op} requires numbers, or a time and a duration${cause}`,
     );
   }
-  return arithmetic(op, args, context);
+  return arithmetic(op, args, [left, right], context);
 }
 
-function arithmetic(op: string, args: readonly Expr[], { exprs, dialect }: BindContext): Expr {
-  const isExact =
-    dialect.hasExactIntegers && findScalar(`integer ${op}`)?.result(args) !== undefined;
-  return exprs.call(isExact ? `integer ${op}` : op, args);
+function arithmetic(
+  op: string,
+  args: readonly Expr[],
+  written: readonly Expression[],
+  { exprs, dialect }: BindContext,
+): Expr {
+  const { integerArithmetic } = dialect;
+  if (integerArithmetic === 'in doubles') return exprs.call(op, args);
+  const exact = args.map((arg, i) => exactOperand(arg, written[i]!, exprs));
+  // A time is moved by all digits of an integer.
+  if (args.some(({ type }) => type === SqlType.TIMESTAMP)) return exprs.call(op, exact);
+  if (findScalar(`integer ${op}`)?.result(exact) === undefined) return exprs.call(op, args);
+  const integer = exprs.call(`integer ${op}`, exact);
+  // In another dialect, such an operand is a column of a view.
+  const isDouble = integerArithmetic === 'shown as double' || args.some(isShownAsDouble);
+  return isDouble ? shownAsDouble(integer, exprs) : integer;
 }
 
 /** The pattern must be a constant, so that an invalid one is rejected before execution. */
@@ -341,7 +360,7 @@ function caseFolded(value: Expr, hasSigma: boolean, context: BindContext): Expr 
 }
 
 /** Binds both sides of a comparison. */
-function bindCompared(left: Expression, right: Expression, site: Site): [Expr, Expr] {
+function bindCompared(op: string, left: Expression, right: Expression, site: Site): [Expr, Expr] {
   const hasLeftColumns = mentionsColumns(left);
   const hasNoColumns = !hasLeftColumns && !mentionsColumns(right);
   if (hasNoColumns) {
@@ -350,14 +369,14 @@ function bindCompared(left: Expression, right: Expression, site: Site): [Expr, E
   }
   const first = hasLeftColumns || hasNoColumns ? bindExpression(left, site) : undefined;
   if (first !== undefined && first.kind !== 'constant')
-    return [first, bindBeside(right, first, site)];
+    return [first, bindBeside(op, right, first, site)];
   const second = bindExpression(right, site);
   const isSecondTyped =
     second.kind !== 'constant' ||
     second.type === SqlType.TIMESTAMP ||
     (first !== undefined && isOpenParameter(first));
-  if (first === undefined || isSecondTyped) return [bindBeside(left, second, site), second];
-  return [first, bindBeside(right, first, site)];
+  if (first === undefined || isSecondTyped) return [bindBeside(op, left, second, site), second];
+  return [first, bindBeside(op, right, first, site)];
 }
 
 /** A subquery, or a function such as `database()`. */
@@ -365,8 +384,8 @@ function isLookUp(part: Expression): boolean {
   return 'select' in part || (part.kind === 'call' && part.args.length === 0);
 }
 
-/** Binds an expression that is compared with `other`. */
-function bindBeside(expression: Expression, other: Expr, site: Site): Expr {
+/** Binds an expression that `op` compares with `other`. */
+function bindBeside(op: string, expression: Expression, other: Expr, site: Site): Expr {
   const { context } = site;
   if (
     other.kind === 'constant' &&
@@ -374,14 +393,28 @@ function bindBeside(expression: Expression, other: Expr, site: Site): Expr {
     (isOpenParameter(other) || !lacksValue(other, context))
   )
     return bindExpression(expression, site);
-  const keepsNumbers = context.dialect.convertsOperands && isTextType(other.type);
+  const keepsNumbers =
+    isTextType(other.type) && comparesAsNumbers(op, context) && !isLongDigits(op, expression);
   const literal =
     keepsNumbers && expression.kind !== 'bool'
       ? undefined
       : literalBeside(expression, other, context);
   const bound = literal ?? bindExpression(expression, site);
   if (keepsNumbers && isNumeric(bound.type)) return bound;
-  return bound.kind === 'constant' ? constantBeside(bound, other, context) : bound;
+  return bound.kind === 'constant' ? constantBeside(bound, exactForm(other), context) : bound;
+}
+
+/**
+ * Whether equality with an integer beyond 64 bits is tested, such as the number of a SIM card. No
+ * numeric type tells it from its neighbours, so a string is compared with its digits.
+ */
+function isLongDigits(op: string, literal: Expression): boolean {
+  if (ORDERED.has(op) || literal.kind !== 'number' || literal.form === 'float') return false;
+  return isBeyond64Bits(foldNumber(literal)!.value);
+}
+
+function isBeyond64Bits(value: number | bigint): boolean {
+  return typeof value === 'bigint' && (value <= -(2n ** 63n) || value >= 2n ** 64n - 1n);
 }
 
 function bindIn({ operand, items }: InList, site: Site): Expr {
@@ -391,12 +424,12 @@ function bindIn({ operand, items }: InList, site: Site): Expr {
   const value = bindExpression(operand, site);
   if (items.length === 0) return exprs.boolean(false);
   const tested = { value, written: operand };
-  const list = items.map((item) => operandBeside(item, value, site));
+  const list = items.map((item) => operandBeside('=', item, value, site));
   const constants = new Map<Expr, Expr[]>();
   for (const listed of list) {
     if (listed.value.kind !== 'constant') continue;
     const item = besideBound('=', listed, tested, context);
-    const subject = comparedWith(value, item, context);
+    const subject = comparedWith('=', value, item, context);
     if (constants.get(subject)?.push(item) === undefined) constants.set(subject, [item]);
   }
   const tests = [
@@ -418,7 +451,9 @@ const TYPE_NAMES: ReadonlyMap<string, string> = new Map([
 
 function bindCast({ operand, type, length, isTry }: Cast, site: Site): Expr {
   const { exprs } = site.context;
-  const value = bindExpression(operand, site);
+  const shown = bindExpression(operand, site);
+  const isToFraction = /^(?:double|float|real)$/u.test(type);
+  const value = isToFraction ? shown : exactForm(shown);
   if (type === 'date' && length === undefined) return exprs.call('date', [value]);
   const wanted = castType(TYPE_NAMES.get(type) ?? type, length, value);
   if (wanted === undefined)
@@ -450,7 +485,7 @@ function bindCase({ subject, branches, otherwise }: Case, site: Site): Expr {
     conditions.push(
       value === undefined
         ? asCondition(bindExpression(when, site), context)
-        : compared('=', { value, written: subject! }, operandBeside(when, value, site), site),
+        : compared('=', { value, written: subject! }, operandBeside('=', when, value, site), site),
     );
     return bindExpression(result, site);
   });
@@ -461,7 +496,7 @@ function bindCase({ subject, branches, otherwise }: Case, site: Site): Expr {
   const args = asResults(asAlternatives(results, written, context), context).flatMap((result, i) =>
     i < conditions.length ? [conditions[i]!, result] : [result],
   );
-  return exprs.call('case', args);
+  return callExactly('case', args, exprs);
 }
 
 function bindCall(call: Call, site: Site): Expr {
@@ -493,6 +528,6 @@ function bindCall(call: Call, site: Site): Expr {
   const bound = bindArguments(definition, args, (arg) => bindExpression(arg, site), context);
   return (
     fieldOfDuration(definition.name, args, bound, site) ??
-    context.exprs.call(definition.name, bound)
+    callExactly(definition.name, bound, context.exprs)
   );
 }

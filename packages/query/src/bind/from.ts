@@ -10,6 +10,7 @@ import { BOOL } from '../scalar/value-types.ts';
 import type { Listing, PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import type { BindContext, BoundQuery, ResultField } from './context.ts';
 import { isDemanded, type Demand } from './demand.ts';
+import { shownAsDouble, withExactColumns } from './exact-integers.ts';
 import { addFormerNames, Scope } from './scope.ts';
 import type { ScopeColumn, ScopeMember } from './scope.ts';
 import { withStorageTypes } from './storage-types.ts';
@@ -155,7 +156,7 @@ function bindSubquery(
   const query = context.sources.bind(item, demand, context);
   // A view may have types that its reader's dialect lacks.
   const readable = context.dialect.typing === undefined ? withStorageTypes(query, context) : query;
-  return relationOf(item, readable, isJoined);
+  return relationOf(item, withExactColumns(readable), isJoined, context.exprs);
 }
 
 /** The result of an item's select, under the item's alias and column names. Throws TaosError. */
@@ -163,6 +164,7 @@ export function relationOf(
   { alias, db, columns: names = [] }: FromSelect,
   { node, columns }: Pick<BoundQuery, 'node' | 'columns'>,
   isJoined: boolean,
+  exprs: Exprs,
 ): Relation {
   if (names.length > columns.length)
     throw invalidOperation(
@@ -172,7 +174,11 @@ export function relationOf(
   const named = columns.map((column, i) =>
     i < names.length ? { ...column, name: names[i]!, visibility: 'listed' as const } : column,
   );
-  return { node, scope: new Scope([{ ...resultMember(node, named, alias, isJoined), db }]) };
+  const values = columns.map(({ field, isShownAsDouble }) =>
+    isShownAsDouble ? shownAsDouble(field, exprs) : field,
+  );
+  const member = resultMember(node, named, alias, isJoined, values);
+  return { node, scope: new Scope([{ ...member, db }]) };
 }
 
 /**
@@ -184,13 +190,14 @@ export function resultMember(
   columns: readonly Omit<ResultField, 'isComputed'>[],
   qualifier: string | undefined,
   isJoined: boolean,
+  values: readonly Expr[] = columns.map(({ field }) => field),
 ): ScopeMember {
   const time = firstTimeOf(node);
   const timeAt = columns.findIndex(({ field }) => field === time);
-  const star = columns.map(({ field, name, formerName, visibility }, i): ScopeColumn => ({
+  const star = columns.map(({ name, formerName, visibility }, i): ScopeColumn => ({
     name: visibility === 'nameless' ? '' : name,
     formerName,
-    expr: field,
+    expr: values[i]!,
     role: i === timeAt ? 'time' : 'column',
   }));
   const isWeak = (i: number): boolean => columns[i]!.visibility === 'weak' && !isJoined;

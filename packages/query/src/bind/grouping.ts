@@ -200,7 +200,7 @@ export function finishAggregation(
         : tags !== undefined && !interp.extends,
     interp,
   };
-  const grouped = withEqualIntervals(withCallsBySeries(aggregate, exprs), context);
+  const grouped = withEqualIntervals(withCallsBySeries(aggregate, context), context);
   if (lookBack === undefined) return inSubqueryOrder(grouped, context);
   return withLookBack(grouped, lookBack, exprs);
 }

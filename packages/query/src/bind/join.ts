@@ -12,6 +12,7 @@ import {
 import { joined } from '../logical/nodes.ts';
 import type { BindContext, BoundQuery } from './context.ts';
 import type { Demand } from './demand.ts';
+import { withExactColumns } from './exact-integers.ts';
 import { bindSource, relationOf, withPresence, type Relation } from './from.ts';
 import { bindJoinCondition, usingColumns, type WrittenJoin } from './join-condition.ts';
 import { isPerRow, joinPerRow, withLatestValues } from './lateral.ts';
@@ -96,8 +97,8 @@ class JoinTree {
 
   #lateral(at: number, left: Scope): Operand {
     const item = this.#select.from[at] as FromSelect;
-    const query = withLatestValues(this.#context.bindQuery(item.select, left));
-    const relation = relationOf(item, query, true);
+    const query = withLatestValues(withExactColumns(this.#context.bindQuery(item.select, left)));
+    const relation = relationOf(item, query, true, this.#context.exprs);
     if (query.correlation.length === 0 && !isPerRow(query)) return this.#counted(relation);
     if (isCounted(relation, this.#select))
       throw invalidOperation(

@@ -19,6 +19,7 @@ import { unified } from './conversions.ts';
 import { countSelect } from './copy-query.ts';
 import type { Demand } from './demand.ts';
 import { rowLimitOf } from './explicit-select.ts';
+import { withDoublesOf, withExactColumns } from './exact-integers.ts';
 import { bindExpression } from './expression.ts';
 import { resultMember } from './from.ts';
 import { PlanReuse } from './plan-reuse.ts';
@@ -121,9 +122,14 @@ export function* bindInSteps(
     queries.push(counted(query));
     yield [];
   }
-  const whole = combined(queries, operators ?? branches.slice(1).map(() => UNION_ALL), context);
   const arrangement = isLastOwn ? tail : last;
-  return arrangement === undefined ? whole : arranged(whole, arrangement, context);
+  const between = operators ?? branches.slice(1).map(() => UNION_ALL);
+  const onlyAppends = between.every(({ name, all }) => name === 'union' && all);
+  if (onlyAppends && arrangement === undefined) return combined(queries, between, context);
+  // Rows are compared or sorted, which needs all digits of their integers.
+  const whole = combined(queries.map(withExactColumns), between, context);
+  const result = arrangement === undefined ? whole : arranged(whole, arrangement, context);
+  return withDoublesOf(queries, result, context.exprs);
 }
 
 /**

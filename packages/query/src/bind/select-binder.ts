@@ -9,7 +9,8 @@ import { BIGINT, BOOL, TIMESTAMP } from '../scalar/value-types.ts';
 import { bindAggregateCall } from './aggregate-call.ts';
 import type { Aggregation } from './aggregation.ts';
 import { bindCols } from './cols.ts';
-import type { AddedRows, BindContext, Site } from './context.ts';
+import type { AddedRows, BindContext, BoundCall, Site } from './context.ts';
+import { exactForm, withExactInput } from './exact-integers.ts';
 import type { ExplicitSelect } from './explicit-select.ts';
 import { bindConjuncts, bindExpression } from './expression.ts';
 import { itemOfKey } from './items.ts';
@@ -69,7 +70,7 @@ export class SelectBinder {
     this.#select = select;
     this.#scope = scope;
     this.#context = context;
-    this.windows = new WindowCalls(select.namedWindows);
+    this.windows = new WindowCalls(context, select.namedWindows);
     this.added = context.dialect.addedRows?.();
     this.rowSubqueries = new Subqueries((expr) => expr, select.where);
     this.rows = this.#site('invalid column name', (part) => this.#ofRows(part, this.rows, 'none'));
@@ -92,7 +93,8 @@ export class SelectBinder {
 
   /** A key of `group by` or `partition by`. */
   key(expression: Expression, reason: string): Expr {
-    return this.#once(expression, () => bindExpression(expression, { ...this.rows, reason }));
+    const bind = (): Expr => bindExpression(expression, { ...this.rows, reason });
+    return exactForm(this.#once(expression, bind));
   }
 
   /** An item of the select list. */
@@ -255,7 +257,13 @@ export class SelectBinder {
     if (this.#scope.members.length === 0) return undefined;
     const bound = bindAggregateCall(call, this.#arguments(aliases));
     this.usesTime ||= definition.needsTime === true;
-    if (aggregation !== undefined) return aggregation.call(bound);
+    // `fill` would give an integer result no fractions.
+    if (this.#select.fill !== undefined) return this.#addCall(call, bound);
+    return withExactInput(bound, (one) => this.#addCall(call, one), this.#context.exprs);
+  }
+
+  #addCall(call: Call, bound: BoundCall): Expr {
+    if (this.aggregation !== undefined) return this.aggregation.call(bound);
     const { joinWindow } = this;
     if (joinWindow !== undefined)
       return this.windows.addSeries(call, bound, [joinWindow.row], joinWindow.time);

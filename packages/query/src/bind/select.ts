@@ -16,6 +16,7 @@ import { meaningAt } from './dates.ts';
 import { demandOf, type Demand } from './demand.ts';
 import { unsupportedCorrelation } from './dependent-join.ts';
 import { withEmptyGroups } from './empty-groups.ts';
+import { exactForm } from './exact-integers.ts';
 import { rowLimitOf } from './explicit-select.ts';
 import type { ExplicitItem, ExplicitSelect } from './explicit-select.ts';
 import { Filling, fillOptionsOf, fillRangeOf } from './fill.ts';
@@ -397,7 +398,9 @@ function distinctOf(
   context: BindContext,
 ): { readonly node: LogicalNode; readonly lift: (expr: Expr) => Expr } {
   const fields = new Map<Expr, Field>(
-    values.map((expr) => [expr, newField(expr.kind === 'field' ? expr.name : 'value', expr)]),
+    values
+      .map(exactForm)
+      .map((expr) => [expr, newField(expr.kind === 'field' ? expr.name : 'value', expr)]),
   );
   const keys = Array.from(fields, ([expr, field]) => ({ field, expr }));
   const node = { ...aggregated(input, keys, []), order: groupOrderOf([...fields.keys()], from) };

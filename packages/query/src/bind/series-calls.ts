@@ -4,17 +4,22 @@ import type { Expr, Exprs } from '../logical/expr.ts';
 import type { AggregateCall, AggregateNode } from '../logical/nodes.ts';
 import { withSeriesInGroups } from '../logical/series.ts';
 import { DOUBLE } from '../scalar/value-types.ts';
+import type { BindContext } from './context.ts';
 
 /**
  * If a group may have several series, replaces each call such as `rate` with its form that keeps
  * series apart (`bySeries`).
  */
-export function withCallsBySeries(node: AggregateNode, exprs: Exprs): AggregateNode {
+export function withCallsBySeries(
+  node: AggregateNode,
+  { dialect, exprs }: BindContext,
+): AggregateNode {
   const keys = node.keys.map(({ expr }) => expr);
   const calls: AggregateCall[] = [];
   let { input } = node;
   for (const call of node.calls) {
-    const name = findFunction(call.name)!.bySeries;
+    const { bySeries, mixesSeries } = findFunction(call.name)!;
+    const name = mixesSeries && dialect.mergesTables ? undefined : bySeries;
     // Over a join, each call has the series of the sides that it reads.
     const found =
       name === undefined ? undefined : withSeriesInGroups(input, keys, [call.input!], exprs);

@@ -12,6 +12,7 @@ import type { BindContext, BoundQuery, OnlyRow, Site } from './context.ts';
 import { comparable } from './conversions.ts';
 import { NO_COLUMNS } from './demand.ts';
 import { dependentJoin, unsupportedCorrelation } from './dependent-join.ts';
+import { shownAsDouble, withExactColumns } from './exact-integers.ts';
 import { bindExpression } from './expression.ts';
 import type { Scope } from './scope.ts';
 import { conjunctsIn, fieldsOfRow } from './syntax.ts';
@@ -107,7 +108,11 @@ export function bindSubquery(
       expression.kind === 'exists' ? onlyRow.exists : valueOfRow(expression, onlyRow, site);
     return { value, join: (rows) => onlyRow.join(rows, condition), ties };
   }
-  if (expression.kind === 'subquery') return { ...bindScalar(query, condition, exprs), ties };
+  if (expression.kind === 'subquery') {
+    const { value, join } = bindScalar(query, condition, exprs);
+    const isDouble = query.columns.some(({ isShownAsDouble }) => isShownAsDouble);
+    return { value: isDouble ? shownAsDouble(value, exprs) : value, join, ties };
+  }
   if (query.isDependent) throw unsupportedCorrelation();
   const inlineValues = exprs.inliner(query.afterJoin?.values ?? []);
   const test =
@@ -163,7 +168,7 @@ export function bindQueryOf(
   context: BindContext,
 ): BoundQuery {
   const ofStars = kind === 'exists' ? context.sources.starsOf(select, NO_COLUMNS) : undefined;
-  return context.bindQuery(select, outer, ofStars);
+  return withExactColumns(context.bindQuery(select, outer, ofStars));
 }
 
 /** Returns a function that gives both sides of the comparison of `in`, for a value of its subquery. */

@@ -15,15 +15,18 @@ import { findFunction } from '../functions/table.ts';
 import { isOnNumberLine } from '../functions/types.ts';
 import { newField } from '../logical/expr.ts';
 import type { Expr, Field } from '../logical/expr.ts';
-import type { LogicalNode, SortKey, WindowCall } from '../logical/nodes.ts';
+import type { LogicalNode, SortKey, WindowCall, WindowNode } from '../logical/nodes.ts';
+import { withSeriesInGroups } from '../logical/series.ts';
 import type { Frame, PlanEnvironment } from '../types/metadata.ts';
 import { changesClocks } from '../scalar/postgres/zones.ts';
 import { findScalar } from '../scalar/table.ts';
+import { typeOf } from '../scalar/value-types.ts';
 import { findWindowFunction } from '../window/functions.ts';
 import { bindAggregateCall } from './aggregate-call.ts';
 import { asNumberLiteral, foldNumber } from './constant.ts';
 import { unified } from './conversions.ts';
-import type { BoundCall, Site } from './context.ts';
+import type { BindContext, BoundCall, Site } from './context.ts';
+import { exactForm, isShownAsDouble, shownAsDouble } from './exact-integers.ts';
 import { bindExpression, ticksOfDuration } from './expression.ts';
 import { sortKeysOf } from './sort-keys.ts';
 import { explainUnknownFunction } from './unknown-function.ts';
@@ -41,13 +44,15 @@ const UP_TO_PEERS: Frame = { unit: 'range', from: -Infinity, to: 0 };
 
 /** Collects the window functions of one select, and builds a node for each layout. */
 export class WindowCalls {
+  readonly #context: BindContext;
   readonly #named: readonly NamedWindow[];
-  readonly #fields = new Map<Call, Field>();
+  readonly #fields = new Map<Call, Expr>();
   readonly #nodes = new Map<string, Layout & { readonly calls: WindowCall[] }>();
   /** The least `keepsFrom` of the series functions without `over`. */
   #keepsFrom: number | undefined;
 
-  constructor(named: readonly NamedWindow[] = []) {
+  constructor(context: BindContext, named: readonly NamedWindow[] = []) {
+    this.#context = context;
     this.#named = named;
   }
 
@@ -59,7 +64,7 @@ export class WindowCalls {
    * Binds a call with `over`. `site` is that of its arguments and keys, and `lift` restates them
    * over the current stage's rows.
    */
-  bind(call: Call, over: Over, site: Site, lift: (expr: Expr) => Expr): Field {
+  bind(call: Call, over: Over, site: Site, lift: (expr: Expr) => Expr): Expr {
     const known = this.#fields.get(call);
     if (known !== undefined) return known;
     const { partitionBy, orderBy, frame } = this.#resolved(over, 0);
@@ -79,11 +84,25 @@ export class WindowCalls {
       args: bound.args.map(lift),
       frame: frame === undefined ? UP_TO_PEERS : bindFrame(frame, key, site),
     };
-    return this.#add(call, layout, framed);
+    return this.#addExactly(call, layout, framed);
+  }
+
+  /** A function such as `lag` returns one of its values, and so keeps their exact form. */
+  #addExactly(written: Call, layout: Layout, call: WindowCall): Expr {
+    const [value, ...others] = call.args;
+    const isExact = value !== undefined && others.length === 0 && isShownAsDouble(value);
+    if (!isExact || findWindowFunction(call.name) === undefined)
+      return this.#add(written, layout, call);
+    const exact = exactForm(value);
+    const field = newField(call.field.name, typeOf(exact));
+    this.#add(written, layout, { ...call, field, args: [exact] });
+    const shown = shownAsDouble(field, this.#context.exprs);
+    this.#fields.set(written, shown);
+    return shown;
   }
 
   /** Adds a call of a series function without `over`. */
-  addSeries(call: Call, bound: BoundCall, partitionBy: readonly Expr[], time: Expr): Field {
+  addSeries(call: Call, bound: BoundCall, partitionBy: readonly Expr[], time: Expr): Expr {
     const layout = {
       partitionBy,
       orderBy: [{ expr: time, descending: false }],
@@ -115,9 +134,19 @@ export class WindowCalls {
     }));
     return (below) =>
       parts.reduce<LogicalNode>(
-        (node, part) => ({ kind: 'window', input: node, limit: undefined, ...part }),
+        (input, part) => this.#bySeries({ kind: 'window', input, limit: undefined, ...part }),
         below,
       );
+  }
+
+  /** Partitions the series functions without `over` by series too, so that none mixes devices. */
+  #bySeries(node: WindowNode): WindowNode {
+    const { dialect, exprs } = this.#context;
+    if (!node.dropsEmptyRows || dialect.mergesTables) return node;
+    const values = node.calls.flatMap(({ args }) => args);
+    const found = withSeriesInGroups(node.input, node.partitionBy, values, exprs);
+    if (found === undefined) return node;
+    return { ...node, input: found.node, partitionBy: [...node.partitionBy, ...found.series] };
   }
 
   #add(written: Call, layout: Layout, call: WindowCall): Field {

@@ -3,26 +3,11 @@
  * joined by `and` and `or`, differ.
  */
 import { invalidOperation, isStringType, SqlType } from '@tdnode/common';
-import type { Binary, Expression, SelectBranch } from '@tdnode/sql';
+import type { Binary, Expression } from '@tdnode/sql';
 import { foldNumber } from '../bind/constant.ts';
 import { bareInvalid } from '../bind/refuse.ts';
-import { isTagOrName } from '../bind/scope.ts';
 import type { Scope, ScopeColumn } from '../bind/scope.ts';
-import { bareName, both, definitionOf, mentionsColumns, nullTest } from '../bind/syntax.ts';
-
-/** The where clause, which also leaves out the rows whose `group by` column is NULL. */
-export function whereOf(
-  { where, groupBy }: Pick<SelectBranch, 'where' | 'groupBy'>,
-  scope: Scope,
-): Expression | undefined {
-  let condition = where && rewriteCondition(where, scope);
-  for (const key of groupBy) {
-    const column = scope.find(key);
-    const isStored = scope.table !== undefined && (isTagOrName(column) || column?.role === 'time');
-    if (column !== undefined && !isStored) condition = both(condition, nullTest(key, true));
-  }
-  return condition;
-}
+import { bareName, definitionOf, mentionsColumns, nullTest } from '../bind/syntax.ts';
 
 export function rewriteCondition(condition: Expression, scope: Scope): Expression {
   if (condition.kind === 'in' && scope.find(condition.operand)?.role === 'tbname')

@@ -10,7 +10,7 @@ import { isTagOrName } from '../bind/scope.ts';
 import type { Scope } from '../bind/scope.ts';
 import { callsOf, isAggregated, windowPartOf } from '../bind/syntax.ts';
 import { withAddedColumns, withFoldedItems } from './dialect-2-columns.ts';
-import { havingOf, rewriteCondition, whereOf } from './dialect-2-conditions.ts';
+import { havingOf, rewriteCondition } from './dialect-2-conditions.ts';
 import { withGroupOrder } from './dialect-2-order.ts';
 import { asTagQuery, withoutGroupsOfDistinctTag } from './dialect-2-tags.ts';
 import { withSeriesPartitions } from './shared.ts';
@@ -20,7 +20,7 @@ export const dialect2: Dialect = {
     const written = withoutGroupsOfDistinctTag(original, scope);
     refuseMixedSeries(written, scope);
     const select = withSeriesPartitions(withFoldedItems(written, scope));
-    const where = whereOf(select, scope);
+    const where = select.where && rewriteCondition(select.where, scope);
     const having = select.having && havingOf(select.having);
     const ordered = withGroupOrder(asTagQuery({ ...select, where, having }, scope), scope);
     const { items } = withAddedColumns({ ...written, items: ordered.items }, scope);
@@ -28,9 +28,8 @@ export const dialect2: Dialect = {
     const fill = isAggregated(select) ? select.fill : undefined;
     return { ...ordered, items, fill, dropsEmptyRows: dropsEmptyRows(select, scope) };
   },
-  where: whereOf,
   condition: rewriteCondition,
-  hasExactIntegers: false,
+  integerArithmetic: 'shown as double',
   convertsOperands: false,
   arrangesLastBranch: true,
   hasNullsHigh: false,
@@ -40,6 +39,7 @@ export const dialect2: Dialect = {
   hasTailNewestFirst: false,
   hasSeriesPerLeftRow: false,
   isLenient: false,
+  mergesTables: false,
   widensDifferences: false,
   fillsCompanions: false,
   castsTimesAsTicks: false,
@@ -68,12 +68,12 @@ function dropsEmptyRows(
 
 const PER_TABLE = 'use partition by tbname to compute a series per table';
 
-/** Whether the error is that of `refuseMixedSeries`. A dialect that accepts the select mixes the tables. */
+/** Whether the error is that of `refuseMixedSeries`. */
 export function isMixedSeriesRefusal({ detail }: TaosError): boolean {
   return detail === PER_TABLE;
 }
 
-/** Functions of one device's consecutive rows would mix the devices of a supertable. Dialect 3 merges them by time. */
+/** As in TDengine 2.1, a function of consecutive rows needs the series of a supertable to be named. */
 function refuseMixedSeries(select: ExplicitSelect, scope: Scope): void {
   if (!scope.isSupertable || select.partitionBy.length > 0) return;
   if (select.groupBy.some((key) => scope.find(key)?.role === 'tbname')) return;

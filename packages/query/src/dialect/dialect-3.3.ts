@@ -27,9 +27,10 @@ const recorded: Dialect = {
   written: withRecordedAggregates,
   expression: bindRecordedCall,
   aggregate: bindRecordedAggregate,
-  hasExactIntegers: false,
+  integerArithmetic: 'in doubles',
   interpolatesNulls: false,
   isLenient: true,
+  mergesTables: true,
   widensDifferences: true,
   fillsCompanions: true,
   castsTimesAsTicks: true,
@@ -41,8 +42,8 @@ const recorded: Dialect = {
 export const dialect33: Dialect = {
   ...recorded,
   inCorrections: {
-    // An `update` or `delete` must not round a BIGINT, or treat `id = 'abc'` as `id = 0`.
-    rows: { ...recorded, hasExactIntegers: true, isLenient: false },
+    // An `update` or `delete` must not round a BIGINT, or treat the string `'abc'` as 0.
+    rows: { ...recorded, integerArithmetic: 'exact', isLenient: false },
     values: dialect3,
   },
 };

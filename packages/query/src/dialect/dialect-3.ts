@@ -15,9 +15,8 @@ export const dialect3: Dialect = {
     const limited = isTotal ? select : withLimits(select, keys, scope);
     return listsTags(select, scope) ? { ...limited, tagsOnly: true } : limited;
   },
-  where: ({ where }) => where,
   condition: (condition) => condition,
-  hasExactIntegers: true,
+  integerArithmetic: 'exact',
   convertsOperands: true,
   arrangesLastBranch: false,
   hasNullsHigh: false,
@@ -27,6 +26,7 @@ export const dialect3: Dialect = {
   hasTailNewestFirst: true,
   hasSeriesPerLeftRow: true,
   isLenient: false,
+  mergesTables: false,
   widensDifferences: false,
   fillsCompanions: false,
   castsTimesAsTicks: false,

@@ -10,7 +10,7 @@ test.each([
   ['select top(v, 1) from a', '@55,9', '9'],
   ['select count(*), max(v) from e', '', '0,null'],
   ['select _wstart, count(kwh) from b interval(30s)', '@0,2', '@0,2;@30,0'],
-  ['select mode, count(*) from b group by mode', 'off,1;on,1', 'off,1;on,1;null,1'],
+  ['select mode, count(*) from b group by mode', 'off,1;on,1;null,1', 'off,1;on,1;null,1'],
   [
     'select tbname, count(*) from st group by tbname order by tbname limit 2 offset 1',
     '',
@@ -27,11 +27,11 @@ test.each([
   ["select count(*) from st where site <> 'x'", '1', '0'],
   ["select count(*) from st where tbname = 'B'", '3', '0'],
   ['select kwh * 90071992547409 + 1 from a limit 1', '9007199254740901', '9007199254740901'],
-  ['select kwh * 900719925474099 % 1000 from a limit 1', '904', '900'],
+  ['select kwh * 900719925474099 % 1000 from a limit 1', '900', '900'],
   ['select v from c union all select v from b order by v desc limit 1', '7;8', '8'],
   ['select v from c union all (select v from b order by v limit 1)', '7;2', '7;2'],
   ['select v from c union select v from b order by v limit 1', '2', '2'],
-  ['select mode, count(*) from b group by all', 'off,1;on,1', 'off,1;on,1;null,1'],
+  ['select mode, count(*) from b group by all', 'off,1;on,1;null,1', 'off,1;on,1;null,1'],
   [
     'select (select count(*) + (select 10) from a where a.mode = b.mode limit 1) from b',
     '12;13;10',

@@ -13,3 +13,8 @@ export const DIALECTS: Readonly<Record<SqlDialect, Dialect>> = {
   [POSTGRES_0_3_DIALECT]: postgres03,
   [POSTGRES_DIALECT]: postgres,
 };
+
+/** See `Dialect.mergesTables`. */
+export function mergesTablesIn(dialect: SqlDialect): boolean {
+  return DIALECTS[dialect].mergesTables;
+}

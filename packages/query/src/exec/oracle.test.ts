@@ -248,10 +248,7 @@ test('aggregates: ungrouped, by tag, by name, by column, by window', async () =>
       );
       await check(
         ' group by s',
-        groups(
-          passed.filter((row) => row.s !== null),
-          (row) => row.s,
-        ).map(([s, list]) => [s, ...aggregate(list)!]),
+        groups(passed, (row) => row.s).map(([s, list]) => [s, ...aggregate(list)!]),
         's, ',
       );
       const start = (row: Row): number => Math.floor((row.ts - 100) / 700) * 700 + 100;

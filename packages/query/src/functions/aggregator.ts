@@ -299,10 +299,10 @@ export interface FunctionDefinition {
    */
   readonly takesSeries?: true;
   /**
-   * The function treats the values of a group's different series as one series, so the select warns
-   * if a group has several.
+   * The function treats the values of a group's different series as one series, unless the
+   * binder keeps them apart. `plan/series-checks.ts` finds the groups that have several.
    */
-  readonly mixesSeries?: true;
+  readonly mixesSeries?: true | undefined;
   readonly doc: FunctionDoc;
   /**
    * Whether it accepts a column of this type. `isTime` is true for the primary timestamp column.

@@ -3,7 +3,7 @@
  * counts as a reset to 0.
  *
  * The state is the last two rows and the time of the first. States that are disjoint in time merge
- * into the last two rows of both. States that overlap come from different tables: as in TDengine,
+ * into the last two rows of both. States that overlap come from different tables, which only dialect 3.3 merges: as in TDengine,
  * the last row is the newest overall, and the earlier one is the newest among the other tables'
  * last rows and the second-last row of the later table.
  */
@@ -94,6 +94,7 @@ export const irate: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'by-name',
+  bySeries: 'irate by series',
   mixesSeries: true,
   order: 'time',
   seesNull: false,
@@ -104,7 +105,7 @@ export const irate: FunctionDefinition = {
   doc: {
     usage: 'irate(column)',
     description:
-      'Per-second increase of a counter between its last two values. A decrease counts as a reset to 0.',
+      "Per-second increase of a counter between its last two values. A decrease counts as a reset to 0. The rates of a group's tables are added up.",
     statistics: 'none',
     example: 'select irate(f) from t1',
   },

@@ -1,18 +1,18 @@
 /**
- * The form of `rate` for groups that may have several series: the sum of their rates. Over a
+ * The forms of `rate` and `irate` for groups that may have several series: the sum of their rates. Over a
  * scan, a series is a table and its key is the uid. Any other input is packed by the scalar function
  * `row value`, with a double as the value and the series as the keys.
  *
- * An *entry* is one series within one slot, and has a state of the plain `rate`. A slot's partial
+ * An *entry* is one series within one slot, and has a state of the plain function. A slot's partial
  * state is a string of its entries, in little-endian:
  *
  *   u32 length of the series' key, the key, a double for each column of the plain state
  */
 import type { F64Vector, StrVector, Vector } from '@tdnode/common';
-import type { FunctionCall } from '@tdnode/contracts';
 import { grown, grownInts } from './aggregator.ts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { isNull } from './cells.ts';
+import { irate } from './irate.ts';
 import { rate } from './rate.ts';
 import { keysAt, VALUE_AT } from './row-value.ts';
 import { SeriesEntries, type KnownSeries } from './series-entries.ts';
@@ -44,8 +44,8 @@ class RateBySeries implements Aggregator {
   #someEntries: Int32Array = NO_INTS;
   #tableUid = NaN;
 
-  constructor(call: FunctionCall) {
-    this.#rates = rate.create(call);
+  constructor(rates: Aggregator) {
+    this.#rates = rates;
   }
 
   grow(slots: number): void {
@@ -185,12 +185,18 @@ function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-export const rateBySeries: FunctionDefinition = {
-  ...rate,
-  name: 'rate by series',
-  bySeries: undefined,
-  takesSeries: true,
-  onSupertables: 'yes',
-  partialColumns: 1,
-  create: (call) => new RateBySeries(call),
-};
+function bySeries(plain: FunctionDefinition): FunctionDefinition {
+  return {
+    ...plain,
+    name: plain.bySeries!,
+    bySeries: undefined,
+    mixesSeries: undefined,
+    takesSeries: true,
+    onSupertables: 'yes',
+    partialColumns: 1,
+    create: (call) => new RateBySeries(plain.create(call)),
+  };
+}
+
+export const rateBySeries: FunctionDefinition = bySeries(rate);
+export const irateBySeries: FunctionDefinition = bySeries(irate);

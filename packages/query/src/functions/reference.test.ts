@@ -150,15 +150,16 @@ async function page(): Promise<string> {
 
 function functionIndex(): string[] {
   const link = ({ name }: FunctionDefinition): string => `[${name}](#${name.replaceAll(' ', '-')})`;
-  const perTable = allFunctions.filter(
-    ({ onSupertables, bySeries }) => onSupertables !== 'yes' && bySeries === undefined,
+  const merging = allFunctions.filter(
+    ({ mixesSeries, bySeries, family }) =>
+      mixesSeries && bySeries === undefined && family !== 'series',
   );
   const shortcuts = allFunctions
     .filter(({ doc }) => doc.statistics !== 'none')
     .map(({ name, doc }) => `\`${name}\` (${doc.statistics})`);
   return [
     `${allFunctions.map(link).join(', ')}.`,
-    `These take each group as one series, so they [need \`partition by tbname\`](../query/windows.md#several-tables-in-one-group) on a supertable: ${perTable.map(link).join(', ')}.`,
+    `These [refuse a group of several tables](../query/windows.md#several-tables-in-one-group), so use \`partition by tbname\` on a supertable: ${merging.map(link).join(', ')}.`,
     `These are faster, because they need not decode every row: ${shortcuts.join(', ')}.`,
   ];
 }

@@ -33,7 +33,7 @@ import { min } from './min.ts';
 import { mode } from './mode.ts';
 import { percentileDisc } from './percentile-disc.ts';
 import { percentile, percentileNearest } from './percentile.ts';
-import { rateBySeries } from './rate-by-series.ts';
+import { irateBySeries, rateBySeries } from './rate-by-series.ts';
 import { rate } from './rate.ts';
 import { sample, sampleOrNull, tail, unique, uniqueWithNull } from './row-subsets.ts';
 import { valueAtFirst, valueAtLast, valueAtLeast } from './row-value.ts';
@@ -114,6 +114,7 @@ export const functionForms: readonly FunctionDefinition[] = [
   bottomOrNull,
   intervalAvg,
   intervalSum,
+  irateBySeries,
   rateBySeries,
   sampleOrNull,
   slidingElapsed,

@@ -13,12 +13,14 @@ import {
 import {
   ALL_SCALARS_LEVEL,
   BUILD_LEVEL,
+  Level,
   scalarName,
   type Program,
   type Step,
 } from '@tdnode/contracts';
 import { keyOf, type Key } from '../functions/value-key.ts';
 import type { ParameterReference } from '@tdnode/sql';
+import { asDouble, cast } from '../scalar/cast.ts';
 import { constantValue } from '../scalar/evaluate.ts';
 import { plannedName } from '../scalar/json-comparisons.ts';
 import type { ScalarFunction, ValueType } from '../scalar/scalar-function.ts';
@@ -275,10 +277,15 @@ export class Exprs {
     const parts = new Set([expr]);
     for (const part of parts) {
       if (part.kind !== 'call') continue;
-      if (scalarName.levelOf(part.name) > this.featureLevel) return false;
+      if (scalarName.levelOf(this.#stepName(part)) > this.featureLevel) return false;
       for (const arg of part.args) parts.add(arg);
     }
     return true;
+  }
+
+  /** Below its level, `as double` is a plain cast, which differs only in that an overflow fails. */
+  #stepName({ name }: Call): string {
+    return name === asDouble.name && this.featureLevel < Level.integersAsDoubles ? cast.name : name;
   }
 
   /** `case when test then value else otherwise end`, of the value's type. */
@@ -332,7 +339,7 @@ export class Exprs {
       if (part.kind === 'field') throw new Error(`assertion failed: no input has ${part.name}`);
       const step = {
         kind: 'call',
-        name: part.name,
+        name: this.#stepName(part),
         args: part.args.map(add),
         type,
         bytes,

@@ -1,6 +1,7 @@
 /** A program as text, for `explain`. */
 import { SqlType } from '@tdnode/common';
 import type { Program, Step } from '@tdnode/contracts';
+import { asDouble } from '../scalar/cast.ts';
 
 /** Longer parts are cut: a step may be used many times, so the full text can grow exponentially. */
 const LONGEST = 512;
@@ -30,6 +31,8 @@ function stepText(step: Step, before: readonly string[], nameOf: (step: Input) =
     }
     case 'call': {
       const args = step.args.map((at) => before[at]!);
+      // The binder adds this conversion to most arithmetic, where it would only obscure the plan.
+      if (step.name === asDouble.name) return args[0]!;
       const name = step.name.replace(/^integer |^pg (?=\W)/, '');
       const isOperator = args.length === 2 && /^(\W+|and|or|like|match)$/.test(name);
       return isOperator ? `(${args.join(` ${name} `)})` : `${name}(${args.join(', ')})`;

@@ -5,10 +5,8 @@ import { plainSite } from '../bind/context.ts';
 import { bindConjuncts } from '../bind/expression.ts';
 import { fillRangeOf } from '../bind/fill.ts';
 import { bindTable, type Relation } from '../bind/from.ts';
-import { expandedSelect } from '../bind/items.ts';
 import { bindContext } from '../bind/query.ts';
 import { DIALECTS } from '../dialect/dialects.ts';
-import { isSeries } from '../dialect/shared.ts';
 import { isVolatile } from '../logical/expr.ts';
 import type { ScanNode } from '../logical/nodes.ts';
 import { withinPermitted } from '../operators/tag-filter.ts';
@@ -24,16 +22,13 @@ import { PreparedFilter } from './prepared-filter.ts';
 interface CachedLeaf {
   readonly gather: Gather;
   readonly fragment: RowsFragment | AggregateFragment;
-  /** Undefined if the dialect adds conditions of its own. */
-  readonly filter: PreparedFilter | undefined;
+  readonly filter: PreparedFilter;
 }
 
 interface CachedPlan {
   readonly plan: QueryPlan;
   readonly leaves: readonly CachedLeaf[];
   readonly relation: Relation<ScanNode>;
-  /** With positions and aliases resolved. */
-  readonly groupBy: readonly Expression[];
   readonly settings: Pick<PlanEnvironment, 'precision' | 'dialect' | 'timeZone' | 'historyDays'>;
 }
 
@@ -66,7 +61,7 @@ export class PlanCache {
     let filter: ScanFilter | undefined;
     for (const leaf of leaves) {
       filter =
-        leaf.filter?.bind(where, environment) ??
+        leaf.filter.bind(where, environment) ??
         boundedStep(
           'planning a select',
           () => boundFilter(cached, leaf, where, environment),
@@ -107,21 +102,14 @@ export class PlanCache {
     )
       return;
     const relation = bindTable(from, environment);
-    const written = DIALECTS[environment.dialect].written?.(branch, relation.scope) ?? branch;
-    const select = expandedSelect(written, relation.scope, environment.keepColumnName, false);
-    const groupBy = isSeries(select) ? [] : select.groupBy;
     const { precision, dialect, timeZone, historyDays } = environment;
-    const added = DIALECTS[dialect].where({ where: undefined, groupBy }, relation.scope);
     const leaves = fragments.map((fragment, at) => ({
       gather: gathers[at]!,
       fragment: { ...fragment, shape: {} },
-      filter:
-        added === undefined
-          ? new PreparedFilter(branch.where, relation, fragment.scan.columns, DIALECTS[dialect])
-          : undefined,
+      filter: new PreparedFilter(branch.where, relation, fragment.scan.columns, DIALECTS[dialect]),
     }));
     const settings = { precision, dialect, timeZone, historyDays };
-    this.#plans.set(shape, { plan, leaves, relation, groupBy, settings });
+    this.#plans.set(shape, { plan, leaves, relation, settings });
   }
 }
 
@@ -147,13 +135,13 @@ function isValid(
 
 /** Binds any where clause. Undefined if the cached fragment cannot take it. */
 function boundFilter(
-  { relation: { node, scope }, groupBy }: CachedPlan,
+  { relation: { node, scope } }: CachedPlan,
   { fragment }: CachedLeaf,
   written: Expression | undefined,
   environment: PlanEnvironment,
 ): ScanFilter | undefined {
   const context = bindContext(environment, DIALECTS);
-  const where = context.dialect.where({ where: written, groupBy }, scope);
+  const where = written && context.dialect.condition(written, scope);
   const site = plainSite(context, scope, 'illegal column name');
   const conditions = bindConjuncts(where, site, 'where');
   if (!conditions.every((one) => context.exprs.runsInVnodes(one))) return undefined;

@@ -2,6 +2,7 @@
 import { boundedSteps, countWork } from '@tdnode/common';
 import type { ParameterTypes, SelectStatement } from '@tdnode/sql';
 import type { BindContext, ResultField } from '../bind/context.ts';
+import { withExactColumns } from '../bind/exact-integers.ts';
 import { cutNamesWarning } from '../bind/pivot-names.ts';
 import { PlanReuse } from '../bind/plan-reuse.ts';
 import { bindContext, bindInSteps } from '../bind/query.ts';
@@ -92,7 +93,9 @@ function* stepsOf(
   };
   if (values !== undefined && !isPlain) yield* runSubqueries(select, context, values, planOf);
   const bound = withNullTypes(yield* bindInSteps(select, context), context);
-  const query = select.keepsLogicalTypes ? bound : withStorageTypes(bound, context);
+  const typed = select.keepsLogicalTypes ? bound : withStorageTypes(bound, context);
+  const isWritten = select.isInserted === true || environment.isCorrection === true;
+  const query = isWritten ? withExactColumns(typed) : typed;
   const columns = query.columns.map(planColumnOf);
   const fields = query.columns.map(({ field }) => field);
   const warning = cutNamesWarning(query.columns);

@@ -20,6 +20,7 @@ import {
   type StreamForm,
 } from '@tdnode/sql';
 import { bindTable } from '../bind/from.ts';
+import { mergesTablesIn } from '../dialect/dialects.ts';
 import type { Scope } from '../bind/scope.ts';
 import { both, callsOf, columnNamed, nullTest } from '../bind/syntax.ts';
 import type { FunctionDefinition } from '../functions/aggregator.ts';
@@ -174,6 +175,7 @@ export function planStream(
     planSelect(statementOf(one), environment).columns;
   const layoutOf = isBasicStream(form, scope.isSupertable) ? basicLayout : listedLayout;
   const { columns, tags, ...layout } = layoutOf({ ...form, partitions, target, columnsOf });
+  if (environment.isStored !== true) refuseMixedSeries(statementOf(layout.branch), environment);
   const ranged = (one: SelectBranch): RangeSelect => {
     return (first, end) => statementOf(bounded(one, scope, { first, end }));
   };
@@ -220,6 +222,20 @@ export function planStream(
     keysOf: planKeys(onlyTable(written), branch.where, partitions, environment),
     hasTagValue: (name) => name === GROUP_ID || keyNamed(name, form, scope) !== undefined,
   };
+}
+
+/**
+ * A table that joins a partition later would stop its results, so a new query is refused even if
+ * each partition has one table now.
+ */
+function refuseMixedSeries(select: SelectStatement, environment: PlanEnvironment): void {
+  if (mergesTablesIn(environment.dialect)) return;
+  const [name] = planSelect(select, environment).seriesChecks?.[0]?.names ?? [];
+  if (name === undefined) return;
+  throw invalidOperation(
+    `${name} cannot combine the rows of several tables`,
+    `a continuous query with ${name} needs partition by tbname`,
+  );
 }
 
 const NEEDS_INTERVAL = 'time interval is required';

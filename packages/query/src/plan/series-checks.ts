@@ -1,9 +1,9 @@
 /**
- * Functions such as `irate` and `diff` treat the rows of a group as one series, as in TDengine. If
- * a group may have several series, a separate plan counts the values of each, so that the select
- * can warn that it has mixed them.
+ * Functions such as `twa` treat the rows of a group as one series. If a group may have several
+ * series, a separate plan counts the values of each, so that a select that mixes them can be refused.
+ * Dialect 3.3 mixes them as TDengine does, also for `diff` and `irate`, and only warns.
  */
-import type { Batch } from '@tdnode/common';
+import { invalidOperation, type Batch, type TaosError } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
 import { conjunctsOf, newField, type Expr, type Exprs } from '../logical/expr.ts';
@@ -39,7 +39,7 @@ function mergingCallsOf(node: LogicalNode): MergingCalls | undefined {
 }
 
 function ofAggregate(node: AggregateNode): MergingCalls | undefined {
-  // With a call that looks back, a group of several series is an error, so no warning is needed.
+  // With a call that looks back, a group of several series is an error, so no check is needed.
   if (node.lookBack !== undefined) return undefined;
   // This form of `interp` does not merge: it takes the first table that has a value.
   if (node.interp !== undefined && node.followsTables) return undefined;
@@ -50,7 +50,7 @@ function ofAggregate(node: AggregateNode): MergingCalls | undefined {
 }
 
 function ofWindow(node: WindowNode): MergingCalls | undefined {
-  // An explicit `over` needs no warning: the user has said which rows follow each other, as for
+  // An explicit `over` needs no check: the user has said which rows follow each other, as for
   // `lag`.
   if (!node.dropsEmptyRows) return undefined;
   const calls = node.calls.map(({ name, args }) => ({ name, value: args[0]! }));
@@ -96,10 +96,10 @@ function readsNamedTable(node: LogicalNode): boolean {
 }
 
 /**
- * Reads the result of a check's plan, and returns a warning at the first group in which a call has
- * values from several series. Undefined if there is no such group.
+ * Reads the result of a check's plan, up to the first group in which a call has values from several
+ * series. Returns the name of its function, or undefined if there is no such group.
  */
-export async function mixedSeriesWarning(
+export async function findMixingCall(
   { names, plan }: SeriesCheck,
   batches: AsyncIterable<Batch> | Iterable<Batch>,
 ): Promise<string | undefined> {
@@ -116,7 +116,7 @@ export async function mixedSeriesWarning(
       if (!isSameGroup) hasSeries.fill(false);
       for (let call = 0; call < names.length; call++) {
         if (valueOf(columns[keyCount + call]!, row) === 0) continue;
-        if (hasSeries[call]!) return warningOf(names[call]!);
+        if (hasSeries[call]!) return names[call]!;
         hasSeries[call] = true;
       }
     }
@@ -126,6 +126,13 @@ export async function mixedSeriesWarning(
   return undefined;
 }
 
-function warningOf(name: string): string {
+export function mixedSeriesWarning(name: string): string {
   return `${name} has merged the rows of several tables into one series; to compute it for each table, use partition by tbname`;
+}
+
+export function mixedSeriesError(name: string): TaosError {
+  return invalidOperation(
+    `${name} cannot combine the rows of several tables`,
+    `${name} would merge several tables into one series: use partition by tbname, and combine the results in an outer query`,
+  );
 }

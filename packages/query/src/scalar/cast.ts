@@ -8,6 +8,7 @@ import {
   MAX_TIMESTAMP_BYTES,
   SqlType,
   TimestampFormatter,
+  f64Vector,
   formatTimestamp,
   invalidOperation,
   isFloatType,
@@ -24,6 +25,7 @@ import {
 } from '@tdnode/common';
 import type { StrVector, TagValue, Vector } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
+import { asNumbers } from '../functions/ranges.ts';
 import { isIntegral, isNumeric } from '../functions/types.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import { jsonValueOf } from './json-value.ts';
@@ -96,7 +98,7 @@ export const cast: ScalarFunction = {
   doc: {
     usage: 'cast(x as type), try_cast(x as type)',
     description:
-      'Converts to `int`, `bigint unsigned`, `double`, `bool`, `timestamp`, `varchar(20)`, `nchar(20)` and so on. Unconvertible and out-of-range values become NULL, but in dialect 3 `cast` reads a string as the number that it starts with, or 0. `Infinity`, `+Inf` and `-inf`, in any case, are the infinities of `float` and `double`. Fractions and overlong strings are truncated.',
+      'Converts to `int`, `bigint unsigned`, `double`, `bool`, `timestamp`, `varchar(20)`, `nchar(20)` and so on. Unconvertible and out-of-range values become NULL, but in dialect 3.3 `cast` reads a string as the number that it starts with, or 0. `Infinity`, `+Inf` and `-inf`, in any case, are the infinities of `float` and `double`. Fractions and overlong strings are truncated.',
     example: "select cast(f as int), cast('12' as bigint), cast(a as varchar(8)) from t1 limit 1",
   },
   arity: [1, 1],
@@ -109,7 +111,25 @@ export const cast: ScalarFunction = {
   evaluate: ([x], evaluation) => castRows(x!, evaluation, false),
 };
 
-/** Dialect 3's cast of a string to a number: it reads the number that the string starts with, or 0. */
+/**
+ * The cast of integer arithmetic to DOUBLE; see `bind/exact-integers.ts`. For the rows in
+ * which the integers overflow, see `beyond-64-bits.ts`.
+ */
+export const asDouble: ScalarFunction = {
+  name: 'as double',
+  arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'monotonic',
+  overTime: castShape,
+  neverFails: true,
+  isVectorized: true,
+  result: ([x]) => (isIntegral(x!.type) ? DOUBLE : undefined),
+  evaluate: ([x], { from, to }) =>
+    x!.vector.kind === 'f64' ? x!.vector : f64Vector(asNumbers(x!.vector, from, to)),
+};
+
+/** Dialect 3.3's cast of a string to a number: it reads the number that the string starts with, or 0. */
 export const lenientCast: ScalarFunction = {
   name: 'lenient cast',
   arity: [1, 1],

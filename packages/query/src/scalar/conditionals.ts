@@ -75,7 +75,7 @@ const coalesce: ScalarFunction = {
   doc: {
     usage: 'coalesce(x, y, …)',
     description:
-      'The first argument that is not NULL. Beside a timestamp, strings and integers are read as times; beside a string, numbers become strings. The same holds for `if`, `nvl2`, `nullif`, `greatest` and `least`.',
+      'The first argument that is not NULL. Beside a timestamp, strings and integers are read as times; beside a string, numbers become strings. The same holds for `if`, `nvl2` and `nullif`.',
     example: 'select a, coalesce(a, 0) from t1',
   },
   arity: [1, Infinity],
@@ -239,6 +239,7 @@ function extreme(name: string, better: number, description: string): ScalarFunct
     strictIn: 'all',
     trend: 'none',
     neverFails: (args) => !areMixedIntegers(args),
+    ordersArguments: true,
     result: (args) =>
       args.some(({ type }) => type === SqlType.JSON) ? undefined : unifiedType(args),
     evaluate: extremeOf(better, false),

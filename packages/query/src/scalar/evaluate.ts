@@ -17,6 +17,8 @@ import {
 import type { Program, Step } from '@tdnode/contracts';
 import { valueOf } from '../functions/cells.ts';
 import { ColumnBuilder } from '../column-builder.ts';
+import { withoutOverflows } from './beyond-64-bits.ts';
+import { asDouble } from './cast.ts';
 import { READ_UNITS, VALUE_UNITS } from './cost.ts';
 import { sqlPatterns } from './pattern-cache.ts';
 import type { Argument, Evaluation, Failure, Failures, ScalarFunction } from './scalar-function.ts';
@@ -132,7 +134,11 @@ export class ProgramRun {
   #valueOf(step: RunStep): Argument {
     if (step.kind === 'list')
       return { type: SqlType.BOOL, vector: NO_ROWS, constant: null, list: step };
-    return step.kind === 'call' ? this.#call(step) : new Leaf(step, this);
+    if (step.kind !== 'call') return new Leaf(step, this);
+    const value = this.#call(step);
+    if (value.failures === undefined || step.name !== asDouble.name) return value;
+    const computed = { steps: this.#steps, values: this.#values };
+    return withoutOverflows(value, step.args[0]!, computed, this.rows);
   }
 
   #call(step: Extract<Step, { kind: 'call' }>): Argument {

@@ -42,10 +42,26 @@ test.each<[string, Args, Plain[]]>([
 });
 
 test.each<[string, Args, string]>([
-  ['integer +', [big(MAX), 1], '9223372036854775807 + 1 overflows BIGINT'],
-  ['integer -', [big(-MAX), 1], '-9223372036854775807 - 1 overflows BIGINT'],
-  ['integer *', [big(2 ** 32), 2 ** 31], '4294967296 * 2147483648 overflows BIGINT'],
-  ['integer +', [ubig(UMAX), 1], '18446744073709551614 + 1 overflows BIGINT UNSIGNED'],
+  [
+    'integer +',
+    [big(MAX), 1],
+    '9223372036854775807 + 1 overflows BIGINT; cast an operand to double',
+  ],
+  [
+    'integer -',
+    [big(-MAX), 1],
+    '-9223372036854775807 - 1 overflows BIGINT; cast an operand to double',
+  ],
+  [
+    'integer *',
+    [big(2 ** 32), 2 ** 31],
+    '4294967296 * 2147483648 overflows BIGINT; cast an operand to double',
+  ],
+  [
+    'integer +',
+    [ubig(UMAX), 1],
+    '18446744073709551614 + 1 overflows BIGINT UNSIGNED; cast an operand to double',
+  ],
   ['integer negative', [ubig(UMAX)], '-(18446744073709551614) overflows BIGINT'],
   ['<<', [1, 63], '1 << 63 overflows BIGINT'],
   ['<<', [1, MAX], '1 << 9223372036854775807 overflows BIGINT'],

@@ -28,10 +28,13 @@ interface Operation {
   readonly isVectorized?: true;
   /** Undefined for a negative shift. */
   readonly exact: (x: bigint, y: bigint) => bigint | null | undefined;
+  /** The way around an overflow. */
+  readonly remedy?: string;
   /** Whether operands within ±x and ±y always have a result. */
   readonly isSafe: (x: number, y: number) => boolean;
 }
 
+const USE_DOUBLES = 'cast an operand to double';
 const TWO_32 = 2 ** 32;
 /** Every result type holds integers of this size. */
 const SAFE_SIZE = 2 ** 62;
@@ -60,11 +63,16 @@ function withoutNegativeZeros(target: Target): boolean {
   return applySafely('+', target.out, 0, target);
 }
 
+function isPositiveConstant(numbers: Numbers): boolean {
+  return typeof numbers === 'number' && numbers > 0;
+}
+
 const add: Operation = {
   symbol: '+',
   doubles: (x, y, target) => applySafely('+', x, y, target),
   isVectorized: true,
   exact: (x, y) => x + y,
+  remedy: USE_DOUBLES,
   isSafe: (x, y) => x + y <= SAFE_SIZE,
 };
 
@@ -73,14 +81,20 @@ const subtract: Operation = {
   doubles: (x, y, target) => applySafely('-', x, y, target),
   isVectorized: true,
   exact: (x, y) => x - y,
+  remedy: USE_DOUBLES,
   isSafe: add.isSafe,
 };
 
 const multiply: Operation = {
   symbol: '*',
-  doubles: (x, y, target) => applySafely('*', x, y, target) && withoutNegativeZeros(target),
+  doubles(x, y, target) {
+    if (!applySafely('*', x, y, target)) return false;
+    // Only 0 times a negative number gives -0.
+    return isPositiveConstant(x) || isPositiveConstant(y) || withoutNegativeZeros(target);
+  },
   isVectorized: true,
   exact: (x, y) => x * y,
+  remedy: USE_DOUBLES,
   isSafe: (x, y) => x * y <= SAFE_SIZE,
 };
 
@@ -164,6 +178,7 @@ function inBigIntegers(
   { from, to, type, fail }: Evaluation,
   exact: Operation['exact'],
   describe: (x: bigint, y: bigint) => string,
+  remedy = '',
 ): Vector {
   const [min, max] = sqlTypes[type].range!;
   const builder = new ColumnBuilder(to, type);
@@ -177,7 +192,10 @@ function inBigIntegers(
         const text = describe(BigInt(x), BigInt(y));
         return value === undefined
           ? invalidOperation('invalid parameters', `${text}: the shift is negative`)
-          : invalidOperation('integer out of range', `${text} overflows ${typeName(type)}`);
+          : invalidOperation(
+              'integer out of range',
+              `${text} overflows ${typeName(type)}${remedy}`,
+            );
       });
       builder.appendNumber(NaN);
       continue;
@@ -196,6 +214,7 @@ function binary(
   keepsUnsigned = true,
 ): ScalarFunction {
   const describe = (x: bigint, y: bigint): string => `${x} ${operation.symbol} ${y}`;
+  const remedy = operation.remedy === undefined ? '' : `; ${operation.remedy}`;
   return {
     name,
     arity: [2, 2],
@@ -207,7 +226,7 @@ function binary(
     result: (args) => integerResult(args, keepsUnsigned),
     evaluate: ([a, b], evaluation) =>
       inDoubles(operation, exactNumbersOf(a!), exactNumbersOf(b!), evaluation) ??
-      inBigIntegers([a!.vector, b!.vector], evaluation, operation.exact, describe),
+      inBigIntegers([a!.vector, b!.vector], evaluation, operation.exact, describe, remedy),
   };
 }
 
@@ -287,6 +306,18 @@ export const EXACT_OPERATORS = {
   '/': binary('integer /', quotient, 'none'),
   '%': modulo,
 } as const;
+
+/** An operator in big integers. A unary one ignores its second operand. */
+export type UnboundedOperator = Operation['exact'];
+
+/** By the name of the function whose result has at most 64 bits. */
+export const UNBOUNDED_OPERATORS: ReadonlyMap<string, UnboundedOperator> = new Map([
+  [EXACT_OPERATORS['+'].name, add.exact],
+  [EXACT_OPERATORS['-'].name, subtract.exact],
+  [EXACT_OPERATORS['*'].name, multiply.exact],
+  [modulo.name, remainder.exact],
+  [negative.name, (x) => -x],
+]);
 
 export const integerOperators: readonly ScalarFunction[] = [
   EXACT_OPERATORS['+'],

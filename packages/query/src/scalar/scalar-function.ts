@@ -133,6 +133,8 @@ export interface ScalarFunction {
    * them, except in a stored statement. It asks before `result` has checked the arguments.
    */
   readonly misuse?: (args: readonly ArgumentType[]) => string | undefined;
+  /** It compares its arguments with each other, as `<` does. */
+  readonly ordersArguments?: true;
   /** The result type, or undefined if it does not take these types. Throws TaosError for an invalid literal. */
   result(args: readonly ArgumentType[]): ValueType | undefined;
   evaluate(args: readonly Argument[], evaluation: Evaluation): Vector;

@@ -1,5 +1,5 @@
 /** All scalar functions and operators by name. */
-import { cast, lenientCast } from './cast.ts';
+import { asDouble, cast, lenientCast } from './cast.ts';
 import { choose } from './choices.ts';
 import { comparisons } from './comparisons.ts';
 import { conditionals } from './conditionals.ts';
@@ -48,6 +48,7 @@ export const allScalars: readonly ScalarFunction[] = [
   ...conditionals,
   cast,
   lenientCast,
+  asDouble,
   choose,
   regexpMatches,
   ...comparisons.map(withJson),

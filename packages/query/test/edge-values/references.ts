@@ -278,6 +278,7 @@ export const REFERENCES: Readonly<Record<string, Reference>> = {
 
 /** The aggregates that have no reference, and why. */
 export const EXEMPT: Readonly<Record<string, string>> = {
+  'irate by series': 'it adds up results of irate; see testdata/mixed-series.txt',
   'rate by series': 'it adds up results of rate; see testdata/mixed-series.txt',
   elapsed: 'it takes only the time of a row',
   'elapsed sliding': 'it takes only the time of a row',

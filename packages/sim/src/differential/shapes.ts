@@ -126,10 +126,9 @@ function ofTables({ random, sample: { tables } }: Subject): Case {
 function groupedByColumn(subject: Subject): Case {
   const { name, table, filter, rows } = sourceOf(subject);
   const calls = callsOf(subject.random, table !== undefined);
-  const known = rows.filter(({ s }) => s !== null);
   return {
     sql: `select s, ${sqlOf(calls)} from ${name}${whereOf(filter)} group by s`,
-    rows: groupsOf(known, ({ s }) => s).map(([s, list]) => [s, ...evaluate(calls, list)]),
+    rows: groupsOf(rows, ({ s }) => s).map(([s, list]) => [s, ...evaluate(calls, list)]),
     isOrdered: false,
   };
 }

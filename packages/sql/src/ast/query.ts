@@ -27,6 +27,8 @@ export interface SelectStatement extends Span {
   readonly precision?: Precision | undefined;
   /** Its reader knows logical types. Otherwise the result has only storage types. */
   readonly keepsLogicalTypes?: true | undefined;
+  /** An insert stores its rows, so integers that are otherwise shown as DOUBLE keep their digits. */
+  readonly isInserted?: true;
   /** Set by `expandViews` on every select that is part of a view. */
   readonly view?: ViewSettings;
 }
