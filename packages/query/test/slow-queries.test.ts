@@ -27,7 +27,7 @@ function withoutNumbers(plan: string): string {
 }
 
 beforeAll(async () => {
-  dnode = await startDnode({ sqlDialect: 3, monitor: 1 });
+  dnode = await startDnode({ monitor: 1 });
   await run('create database works keep 36500');
   await run('create stable meters (ts timestamp, current double) tags (site varchar(16))');
   const rows = Array.from({ length: 1000 }, (_, i) => `(${i * 60_000}, ${i % 50})`).join('');

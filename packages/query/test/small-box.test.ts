@@ -17,7 +17,7 @@ test('a host that follows the page has a size limit, a rollup and a backup', asy
   expect(settings).toHaveProperty('memoryLimit');
   expect(settings).toHaveProperty('backupTarget');
   const backupTarget = `file://${temporaryFolder('small-box')}`;
-  const dnode = await startDnode({ ...settings, backupTarget, sqlDialect: 3 });
+  const dnode = await startDnode({ ...settings, backupTarget });
   const run = async (sql: string): Promise<readonly (readonly unknown[])[]> => {
     const response = await dnode.sql(sql);
     expect(response.status, JSON.stringify(response)).toBe('succ');

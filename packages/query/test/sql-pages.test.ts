@@ -26,7 +26,7 @@ const REFERENCE_PAGES = [
   'reference/differences.md',
 ];
 
-/** A guide is written for dialect 3, and must also hold for a reader whose server has the default. */
+/** A guide must hold in the shell and over REST, which have dialect 2, and in the console's dialect 3. */
 const runs = [
   ...GUIDE_GROUPS.flatMap((pages) => [2, 3].map((sqlDialect) => ({ pages, sqlDialect }))),
   ...REFERENCE_PAGES.map((page) => ({ pages: [page], sqlDialect: 2 })),

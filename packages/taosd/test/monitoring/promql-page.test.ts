@@ -138,7 +138,7 @@ afterAll(() => prometheus?.stop());
 /** Runs a statement as if it were `NOW`. */
 async function select(sql: string): Promise<{ head: string[]; data: unknown[][] }> {
   const body = sql.replaceAll(/\bnow\b/gu, `cast('${new Date(NOW).toISOString()}' as timestamp)`);
-  const response = await fetch(`${taosd.rest}/rest/sql/${DB}?dialect=3&tz=UTC`, {
+  const response = await fetch(`${taosd.rest}/rest/sql/${DB}?tz=UTC`, {
     method: 'POST',
     headers: { authorization: `Basic ${btoa('root:taosdata')}` },
     body,
