@@ -150,6 +150,13 @@ test.each([
   expect((await decode(`rows p time t as s ${clauses}`, sent)).join('|')).toMatch(expected);
 });
 
+test.each([
+  ['[{"t":1,"v":1},{"t":2,"v":2},{"t":1,"v":3}]', 'tell them apart'],
+  ['[{"t":1,"v":1},{"t":1,"w":2},{"t":1,"v":1}]', /^m,d=a v=1,w=2 1\+0$/],
+])('the objects of %s lose no value', async (sent, expected) => {
+  expect((await decode('time t as s', sent)).join('|')).toMatch(expected);
+});
+
 test('Sparkplug is named', async () => {
   const [reason] = await decode(
     "'#' into m",
