@@ -1,7 +1,7 @@
 /**
  * The program `taos`. Its exit status is:
  * - 0 normally, even if a statement that writes no rows has failed, as in 2.1.2
- * - 1 if a script's insert or import failed, any statement failed under `--strict`, no dnode responds, or the password, options or
+ * - 1 if a script's insert, import or export failed, any statement failed under `--strict`, no dnode responds, or the password, options or
  *   taos.cfg are invalid
  * - 130 if Ctrl-C ended a script
  */

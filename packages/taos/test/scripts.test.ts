@@ -223,3 +223,12 @@ test.each([
 ])('without --strict, the failure of %s gives the status %i', async (script, status) => {
   expect((await new LocalShell(dnode).run(['-s', script])).status).toBe(status);
 });
+
+test('an export to CSV fails for bytes that it would change', async () => {
+  const shell = new LocalShell(dnode);
+  const setUp = `create database raw; create table raw.t (ts timestamp, b varbinary(4)); insert into raw.t values (now, '\\xff')`;
+  const select = 'select cast(b as binary(4)) as s from raw.t';
+  expect((await shell.run(['-s', `${setUp}; ${select} >> raw.parquet`])).status).toBe(0);
+  const { status, out } = await shell.run(['-s', `${select} >> raw.csv`]);
+  expect([status, out]).toEqual([1, expect.stringContaining('s has a value that is not UTF-8')]);
+});

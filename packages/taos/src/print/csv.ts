@@ -2,13 +2,16 @@
  * Rows as `>> file` writes them: a header, then values between commas, with strings and times in single quotes and NULL bare, as in
  * 2.1.2. Floating-point numbers get as many digits as identify them, so `insert into t file 'x'` reads back the same values.
  */
+import { isUtf8 } from 'node:buffer';
 import {
   MS_PER_DAY,
   clockShiftMs,
   SqlType,
+  invalidOperation,
   isStringType,
   parseTimestamp,
   timeZone,
+  vectorValue,
   type Batch,
   type Precision,
 } from '@tdnode/common';
@@ -18,7 +21,7 @@ import { quoteEscaped } from '@tdnode/sql';
 import { NULL_TEXT, cellReader, timeReader, type CellReader, type Style } from './cell.ts';
 import type { RowPrinter } from './table.ts';
 
-/** Returns the printer for `>> file`. */
+/** Returns the printer for `>> file`. It throws TaosError for a string that is not text. */
 export function csvPrinter(
   columns: readonly ResultColumn[],
   precision: Precision,
@@ -32,7 +35,12 @@ export function csvPrinter(
     if (!isTime && !isStringType(column.type)) return read;
     return (vector, row) => {
       const text = read(vector, row);
-      return text === undefined ? undefined : quoteEscaped(text);
+      if (text === undefined) return undefined;
+      if (text.includes('\ufffd') && !isUtf8(vectorValue(vector, row) as Uint8Array))
+        throw invalidOperation(
+          `${column.name} has a value that is not UTF-8, which CSV would change: write a .parquet file, or use taosdump`,
+        );
+      return quoteEscaped(text);
     };
   });
   return {

@@ -40,7 +40,7 @@ export interface SessionOptions {
   readonly isInteractive: boolean;
   /** `--strict`: scripts stop at their first failure. */
   readonly isStrict: boolean;
-  /** Called when an insert or an import has failed, so that some of its rows may not be stored. */
+  /** Called when an insert, an import or an export has failed, so that some of its rows may not be stored. */
   readonly onFailedWrite?: () => void;
   /** `--dry-run`: imports write nothing, and other SQL is skipped, except `use`. */
   readonly isDryRun?: boolean;
@@ -192,9 +192,11 @@ export class Session {
     const sql =
       confirm === undefined ? statement.sql : await this.#confirmed(statement.sql, confirm);
     if (sql === undefined) return 'interrupted';
-    return this.#guarded(sql, (signal, startedMs) =>
+    const outcome = await this.#guarded(sql, (signal, startedMs) =>
       this.#runSql({ ...statement, sql }, signal, startedMs),
     );
+    if (outcome === 'failed' && statement.output.kind === 'file') this.#options.onFailedWrite?.();
+    return outcome;
   }
 
   /** The statement to run, or undefined if the user declines. */
@@ -346,7 +348,8 @@ export class Session {
       const opened = await open(fullPath(file), 'w');
       handle = opened;
       const write = async (text: string): Promise<void> => {
-        await opened.write(text);
+        // Unlike `write`, it fails if the disk takes only a part.
+        await opened.writeFile(text);
       };
       const to = { printer, maxRows: Infinity, write, ...how };
       if (/\.(?:xlsx?|jsonl?|ndjson|gz|zip)$/i.test(file))
