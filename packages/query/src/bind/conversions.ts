@@ -15,7 +15,7 @@ import {
   typeOf,
 } from '../scalar/value-types.ts';
 import type { BindContext } from './context.ts';
-import { exactBeside } from './exact-integers.ts';
+import { exactBeside, exactForm } from './exact-integers.ts';
 
 const TINYINT: ValueType = { type: SqlType.TINYINT, bytes: 1 };
 
@@ -56,6 +56,30 @@ export function comparedWith(op: string, value: Expr, other: Expr, context: Bind
   const isLong = other.kind === 'constant' && typeof other.value === 'bigint';
   const takesOwnType = isLong || other.type === SqlType.FLOAT;
   return textAsNumber(value, context, takesOwnType ? typeOf(other) : DOUBLE);
+}
+
+/** Compares two values, with the conversions of `comparedWith`. */
+export function comparisonOf(op: string, a: Expr, b: Expr, context: BindContext): Expr {
+  const { exprs, dialect } = context;
+  const plain = exprs.call(op, [comparedWith(op, a, b, context), comparedWith(op, b, a, context)]);
+  const text = [a, b].find(({ type }) => isTextType(type));
+  const wide = [a, b].map(exactForm).find(isWideVariable);
+  if (text === undefined || wide === undefined || dialect.isLenient) return plain;
+  // As a DOUBLE, a string of more than 15 digits may be rounded, so it is also read as an integer.
+  const integer = textAsNumber(text, context, typeOf(wide));
+  const double = textAsNumber(text, context, DOUBLE);
+  const exact = exprs.call(op, text === a ? [integer, wide] : [wide, integer]);
+  // The cast to an integer cuts off fractions.
+  const isWhole = exprs.call('=', [double, exprs.call('cast', [integer], DOUBLE)]);
+  if (op !== '=') return exprs.when(isWhole, exact, plain);
+  // In this form, the comparison can still be the key of a join.
+  const isNear = exprs.call('=', [double, exprs.call('cast', [wide], DOUBLE)]);
+  return exprs.and([exact, isNear])!;
+}
+
+/** Whether it is a 64-bit integer, and no constant. */
+function isWideVariable({ kind, type }: Expr): boolean {
+  return kind !== 'constant' && (type === SqlType.BIGINT || type === SqlType.UBIGINT);
 }
 
 /** The results of a `case`, converted as those of `iif` are if they have no common type. */

@@ -51,6 +51,7 @@ import {
   asTruth,
   comparedWith,
   comparesAsNumbers,
+  comparisonOf,
   ORDERED,
 } from './conversions.ts';
 import { besideTicks, dateArithmetic, fieldOfDuration } from './dates.ts';
@@ -245,7 +246,7 @@ function compared(op: string, first: Operand, second: Operand, site: Site): Expr
   const right = { ...second, value: besideTicks(second, first, site) };
   const a = besideBound(op, left, right, context);
   const b = besideBound(op, right, left, context);
-  return context.exprs.call(op, [comparedWith(op, a, b, context), comparedWith(op, b, a, context)]);
+  return comparisonOf(op, a, b, context);
 }
 
 function operandBeside(op: string, written: Expression, other: Expr, site: Site): Operand {
