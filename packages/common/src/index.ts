@@ -89,7 +89,14 @@ export {
   summarizeSubmit,
 } from './block/submit.ts';
 export type { PayloadGroup, SubmitColumn, SubmitGroup, SubmitSummary } from './block/submit.ts';
-export { SUBMIT_MARK_BYTES, isMarkAt, markSubmit, readMark } from './block/submit-mark.ts';
+export {
+  SUBMIT_MARK_BYTES,
+  isMarkAt,
+  markSubmit,
+  readMark,
+  withWriteId,
+  type WriteId,
+} from './block/submit-mark.ts';
 export type { MergeTarget, SubmitMark, SubmitMode } from './block/submit-mark.ts';
 export { trailerOf, withTagHashes } from './block/submit-trailer.ts';
 export { SubmitWriter, encodeSubmit } from './block/submit-writer.ts';
@@ -296,6 +303,8 @@ export { REST_OFFSET, restAddress, splitEndPoint } from './names/end-point.ts';
 export { exactSize, readAmount, roundedSize } from './config/units.ts';
 export {
   clusterSettingNames,
+  UNSET,
+  VALUES_AFTER_UPGRADE,
   configOfSettings,
   isOverridable,
   readSetting,
@@ -309,9 +318,11 @@ export { ErrorCode3, withTdengine3Code, type Code3 } from './errors/codes-3.ts';
 export {
   TDENGINE_2,
   compatibilityOf,
+  defaultDialectOf,
   traitsOf,
   type Compatibility,
 } from './config/compatibility.ts';
+export { parseNetworks } from './config/networks.ts';
 export { SharedSettings, type RequestConfig } from './config/shared-settings.ts';
 export { explainConfig } from './config/explain.ts';
 export type { AlertTarget, MqttBroker, PipeTarget } from './config/remote-forms.ts';

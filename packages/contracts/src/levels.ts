@@ -311,6 +311,10 @@ export const Level = {
   exactMerges: 41,
   /** Vnodes compute `label_value`. */
   labelValues: 41,
+  /** A cluster setting that nobody has set is stored as such, so it follows its default. */
+  unsetSettings: 41,
+  /** A submit's mark can have a write id, by which a vnode recognizes a retry. */
+  writeIds: 41,
   /** Vnodes compute `as double`. */
   integersAsDoubles: 41,
   /** Vnodes compute `irate` for each series of a group. */

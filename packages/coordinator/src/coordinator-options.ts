@@ -27,7 +27,7 @@ export interface CoordinatorOptions {
   /** The server's time zone. A request may override it. */
   readonly zone: () => TimeZone;
   /** sqlDialect: the default when neither the request nor its user sets a dialect. */
-  readonly dialect: () => SqlDialect;
+  readonly dialect: (isDriver: boolean) => SqlDialect;
   /** Whether table definitions in dialect 3 call the type BINARY by TDengine 3's name. */
   readonly saysVarchar?: () => boolean;
   /** The result of `server_version()`. */
@@ -54,6 +54,8 @@ export interface CoordinatorOptions {
   readonly setVariable?: (name: string, value: string | undefined) => void;
   /** The endpoints (host and serverPort) of the cluster's dnodes. */
   readonly endPoints?: () => readonly string[];
+  /** The setting of that name. Default: no networks. */
+  readonly defaultPasswordFrom?: () => string;
   /** Called when a statement ends. */
   readonly observer?: StatementObserver;
   /** Records administrative statements and refused logins. */

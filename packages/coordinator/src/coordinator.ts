@@ -19,6 +19,7 @@ import type {
   SqlWelcome,
   UserMeta,
 } from '@tdnode/contracts';
+import type { LoginSource } from '@tdnode/rpc';
 import { PlanCache, QueryMemory } from '@tdnode/query';
 import type { BoundValue, NameCatalog, ParameterTypes, Statement } from '@tdnode/sql';
 import type { AlertRows } from './alerts/plan-alert.ts';
@@ -114,6 +115,10 @@ export class Coordinator implements DataService {
 
   authenticate(user: string, password: string, client: LoginClient): Promise<UserMeta> {
     return this.#logins.authenticate(user, password, client);
+  }
+
+  admitDefaultPassword(source: LoginSource): Promise<void> | undefined {
+    return this.#logins.admitDefaultPassword(source);
   }
 
   scramChallenge(user: string, client: LoginClient): Promise<ScramChallenge | undefined> {

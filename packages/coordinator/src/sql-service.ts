@@ -13,6 +13,7 @@ import type {
   StopSignal,
 } from '@tdnode/common';
 import type { LoginClient, ResultColumn, SqlConnection, UserMeta } from '@tdnode/contracts';
+import type { LoginSource } from '@tdnode/rpc';
 import type { BoundValue } from '@tdnode/sql';
 import type { SharedChange } from './correct/shared-change.ts';
 
@@ -150,6 +151,11 @@ export interface SqlService extends Intake {
    * many checks are pending.
    */
   authenticate(user: string, password: string, client: LoginClient): Promise<UserMeta>;
+  /**
+   * Every port calls it after it has verified root's default password. Returns undefined if the
+   * client may use that; otherwise the promise may reject with DefaultPasswordError.
+   */
+  admitDefaultPassword(source: LoginSource): Promise<void> | undefined;
   /** Whether the password is already known to be valid. If false, call `authenticate`. */
   readonly isKnown?: (user: string, password: string) => boolean;
 }

@@ -1,5 +1,6 @@
 export { RestServer } from './rest-server.ts';
 export type { RestOptions } from './rest-server.ts';
+export { DefaultPasswordError } from '@tdnode/rpc';
 export { MissingLoginError } from './auth/authentication.ts';
 export { isFromBrowser } from './auth/browser.ts';
 export { sqlParametersOf } from './requests/sql-parameters.ts';

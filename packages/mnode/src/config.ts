@@ -9,6 +9,8 @@ export interface MnodeConfig {
   readonly placement: PlacementConfig;
   /** Defaults for the options that `create database` omits. */
   readonly dbDefaults: DbOptions;
+  /** Whether these defaults rise to the safe values where the cluster is large enough. */
+  readonly raisesDefaults: { readonly replica: boolean; readonly quorum: boolean };
   readonly cluster: ClusterParameters;
   /** taos.cfg `adjustMaster`: whether to spread leaders evenly. */
   readonly adjustMaster: boolean;
@@ -49,7 +51,7 @@ export interface BackupConfig {
   readonly parameters: BackupParameters;
 }
 
-/** TDengine 2.1.2's defaults. */
+/** For an mnode without a taos.cfg. Its databases have the replicas that their statements name. */
 export const defaultMnodeConfig: MnodeConfig = {
   placement: {
     maxVgroupsPerDb: 0,
@@ -58,6 +60,7 @@ export const defaultMnodeConfig: MnodeConfig = {
     maxTablesPerVnode: 1_000_000,
   },
   dbDefaults: defaultDbOptions(),
+  raisesDefaults: { replica: false, quorum: false },
   cluster: defaultParameters,
   adjustMaster: true,
   autoSplit: true,

@@ -113,3 +113,4 @@ export { grantRecords } from './catalog/grants.ts';
 export { conditionOfGrant } from './rights/grant-conditions.ts';
 export { coversSameRows, objectNamed, objectOfGrant } from './sdb/table-grants.ts';
 export type { SdbState } from './sdb/state.ts';
+export { provesDefaultPassword } from './auth/scram-logins.ts';

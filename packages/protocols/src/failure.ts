@@ -15,6 +15,7 @@ import {
   asTaosError,
   isFromBrowser,
   type ErrorHandler,
+  DefaultPasswordError,
 } from '@tdnode/http';
 import { isPermanent } from '@tdnode/coordinator';
 import type { FastifyReply } from 'fastify';
@@ -39,6 +40,7 @@ export function failureStatus(error: unknown): number | undefined {
   if (error instanceof UnsupportedEncodingError) return 415;
   if (!(error instanceof TaosError)) return undefined;
   if (isNeverFitting(error)) return 413;
+  if (error instanceof DefaultPasswordError) return 503;
   return statuses.get(error.code) ?? (isPermanent(error) ? 400 : 503);
 }
 

@@ -23,7 +23,13 @@ export { openFilesMax, socketsWithin } from './limits/open-files.ts';
 export { RateLimitedLog } from './limits/rate-limited-log.ts';
 export { ConnectionLimiter } from './limits/connection-limiter.ts';
 export { sendStream } from './server/send-stream.ts';
-export { addressOf, hostOf, isLocalPeer, loginOf } from './server/client-address.ts';
+export { addressOf, hostOf, isForwarded, isLocalPeer, loginOf } from './server/client-address.ts';
+export {
+  DefaultPasswordError,
+  DefaultPasswordRule,
+  isDefaultLogin,
+  type LoginSource,
+} from './server/default-password.ts';
 export { interceptConnections } from './server/intercept-connections.ts';
 export { watchLogin } from './server/login-watch.ts';
 export { withClientBody } from './server/request-body.ts';

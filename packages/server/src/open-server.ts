@@ -7,7 +7,6 @@ import type { Platform } from './platform.ts';
 import { startRest } from './rest/rest.ts';
 import { startAlerts } from './services/alerts.ts';
 import { newConsole } from './services/console.ts';
-import { warnOfDefaultPassword } from './services/default-password.ts';
 import { readinessChecks, startMonitor } from './services/monitoring.ts';
 import { startPostgres } from './services/postgres.ts';
 import { openPorts } from './services/protocols.ts';
@@ -49,7 +48,6 @@ export async function openServer(config: Config, platform: Platform): Promise<Se
 
 async function startServices(core: Core, platform: Platform, shutdown: Shutdown): Promise<void> {
   const { config, clock, logger, dnode, coordinator, monitor } = core;
-  const { isOpenToNetwork } = platform.network;
 
   const passwordReset = shutdown.add('watchers', new PasswordReset(core));
   await joinCluster(core);
@@ -57,7 +55,7 @@ async function startServices(core: Core, platform: Platform, shutdown: Shutdown)
 
   const protocols = shutdown.add('clients', new Protocols(coordinator, clock, logger));
   const logins = new StatusLogins({ service: coordinator, mnode: dnode.mnode, clock });
-  const console = shutdown.add('watchers', newConsole(core, { logins, isOpenToNetwork }));
+  const console = shutdown.add('watchers', newConsole(core, logins));
   const streams = shutdown.add('background', newStreams(core));
   const isReady = (): Promise<void> => dnode.ready(readinessChecks(monitor, streams));
   const postgres = shutdown.add('clients', await startPostgres(core));
@@ -72,7 +70,6 @@ async function startServices(core: Core, platform: Platform, shutdown: Shutdown)
   await openPorts(protocols, config);
 
   startMonitor(core, () => protocols.counts.points + (rest?.workerPoints() ?? 0));
-  if (isOpenToNetwork) void warnOfDefaultPassword(dnode.mnode, logger);
   const transfers = shutdown.add('background', newTransfers(core));
   streams.start(() => transfers.tick()); // they share one timer
   shutdown.add('background', startAlerts(core));

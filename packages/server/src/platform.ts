@@ -41,8 +41,6 @@ export type ServerLog = Logger & Pick<FileLogger, 'setFlags' | 'rotate'>;
 export interface Network {
   /** Whether `fqdn` is known to resolve to this host. */
   readonly isFqdnLocal: boolean;
-  /** Whether other hosts can reach the server's ports. */
-  readonly isOpenToNetwork: boolean;
   /** For the connections between the dnodes of a cluster. */
   readonly route: Route;
 }

@@ -29,7 +29,7 @@ export function localPlatform(config: Config, parts: Parts): Platform {
     remotes,
     fileParameters: parts.fileParameters,
     isNewCluster: false,
-    network: { isFqdnLocal: true, isOpenToNetwork: false, route },
+    network: { isFqdnLocal: true, route },
     resources: {
       cores: () => CORES,
       // The process also holds the test and other servers, so only tracked memory counts.

@@ -7,6 +7,7 @@ import { RecordType, decodeChanges, encodeChanges, unknownRecord } from '@tdnode
 import type { Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
 import { deleteRows } from './delete-rows.ts';
+import type { StoredWrites } from './duplicates/stored-writes.ts';
 import type { RecentChanges } from './feed/recent-changes.ts';
 import type { MetaStore } from './meta/meta-store.ts';
 import type { Meta } from './meta/meta.ts';
@@ -24,6 +25,8 @@ export interface ReplayTarget {
   readonly tagHistory?: TagHistory;
   /** Omitted in a copy, because the earlier rows stay in the vgroup that changed them. */
   readonly undo?: UndoLog;
+  /** Omitted in a copy, to which nobody retries. */
+  readonly storedWrites?: StoredWrites;
   dropTables(version: number, tids: Iterable<number>): void;
   append(version: number, group: PayloadGroup, tids: Uint32Array): void;
 }
@@ -38,7 +41,8 @@ export function replayWrite(
 ): void {
   if (type === RecordType.change) return applyChanges(target, version, payload);
   if (type !== RecordType.submit) throw unknownRecord(version, type);
-  const { sender, number, undoId } = readMark(payload);
+  const { sender, number, undoId, writeId } = readMark(payload);
+  if (writeId !== undefined) target.storedWrites?.record(writeId, version);
   if (sender !== 0 && !target.meta.senders.hasPassed({ sender, number }))
     target.metaStore.apply(version, encodeChanges([{ kind: 'once', sender, number }]));
   if (undoId === 0) {

@@ -17,6 +17,8 @@ import {
   CorruptionError,
   ErrorCode,
   TaosError,
+  SUBMIT_MARK_BYTES,
+  type SubmitMark,
   isMarkAt,
   readMark,
   readGroups,
@@ -123,7 +125,14 @@ function runSubmits(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     },
   };
   for (const write of writes) {
-    const sent = checkSubmit(vnode.meta, write, bounds);
+    const mark = readMark(payloadOf(write));
+    if (mark.writeId !== undefined && vnode.storedWrites.hasPassed(mark.writeId)) {
+      // Only the mark of a retry is logged. Its acknowledgement proves that of the original.
+      write.length = SUBMIT_MARK_BYTES;
+      checked.push({ write, groups: [], tids: [], mark });
+      continue;
+    }
+    const sent = checkSubmit(vnode.meta, write, mark, bounds);
     if (sent === undefined) continue;
     write.error = vnode.remover.unreadRows.refusalOf(sent.groups);
     if (write.error !== undefined) continue;
@@ -140,6 +149,7 @@ function applySubmits(vnode: Vnode, checked: readonly CheckedSubmit[]): void {
   for (const { write, groups, tids, mark } of checked) {
     for (let i = 0; i < groups.length; i++) vnode.append(write.version, groups[i]!, tids[i]!);
     vnode.appliedVersion = write.version;
+    if (mark.writeId !== undefined) vnode.storedWrites.record(mark.writeId, write.version);
     if (mark.copiedFrom !== 0 || mark.mergeTarget !== undefined) awaitFinal(vnode, write);
   }
 }
@@ -241,13 +251,16 @@ function logAll(vnode: Vnode, writes: readonly VnodeWrite[], type: number): bool
   }
 }
 
-function checkSubmit(meta: Meta, write: VnodeWrite, bounds: TimeBounds): CheckedSubmit | undefined {
+function checkSubmit(
+  meta: Meta,
+  write: VnodeWrite,
+  mark: SubmitMark,
+  bounds: TimeBounds,
+): CheckedSubmit | undefined {
   try {
     const trailer = trailerOf(payloadOf(write));
     if (trailer !== undefined) write.length = trailer.payloadBytes;
-    const payload = payloadOf(write);
-    const groups = readGroups(payload);
-    const mark = readMark(payload);
+    const groups = readGroups(payloadOf(write));
     const tids: Uint32Array[] = [];
     for (const group of groups) {
       tids.push(checkGroup(meta, group, mark.mergeTarget));

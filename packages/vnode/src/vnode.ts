@@ -25,6 +25,7 @@ import type { OpenFiles, PageCache, Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
 import { ReadViews } from './digest/read-views.ts';
 import { Duplicates } from './duplicates/duplicates.ts';
+import { StoredWrites } from './duplicates/stored-writes.ts';
 import { RecentChanges } from './feed/recent-changes.ts';
 import { RecordProofs } from './feed/record-proofs.ts';
 import { RetainedLog } from './feed/retained-log.ts';
@@ -129,6 +130,7 @@ export class Vnode {
   /** Caches the time ranges of WAL records that continuous queries have read recently. */
   readonly writtenTimes = new WrittenTimesCache();
   readonly recentChanges: RecentChanges = new RecentChanges(this);
+  readonly storedWrites = new StoredWrites();
   readonly tagHistory: TagHistory;
   /** Issues and checks the proofs of the feed's positions. */
   readonly proofs: RecordProofs = new RecordProofs(this);
@@ -434,6 +436,7 @@ export class Vnode {
     this.remover.reset();
     this.lastWriteVersion = 0;
     this.recentChanges.clear();
+    this.storedWrites.forgetAfter(this.store.flushedVersion);
     this.tagHistory.clear();
     this.readViews.clear();
     this.pins.clear();

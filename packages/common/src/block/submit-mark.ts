@@ -14,6 +14,8 @@ const RULES = [undefined, ...SUBMIT_RULES] as const;
 
 const COLUMNS_AT = 12;
 const MODE_AT = 14;
+/** This bit of the mode's byte says that the last two fields hold a write id. */
+const HAS_WRITE_ID = 0x80;
 const RULE_AT = 15;
 /** The highest two bits of the rule's byte hold the position in `MERGE_TARGETS`. */
 const MERGE_SHIFT = 6;
@@ -26,6 +28,7 @@ const MERGE_TARGETS = [undefined, 'live', 'dropped'] as const;
 const ID_AT = 16;
 const SENDER_AT = 24;
 const NUMBER_AT = 32;
+const OLDEST_AT = 36;
 
 /**
  * What a row does to a stored row with its timestamp. With `insert`, the database's `update` option
@@ -35,6 +38,16 @@ export type SubmitMode = (typeof MODES)[number];
 
 /** The kind of table to which an undo writes while it merges a successor into a dropped table. */
 export type MergeTarget = NonNullable<(typeof MERGE_TARGETS)[number]>;
+
+/** Identifies a write without a `sender`, so that a vnode stores it once however often it is sent. */
+export interface WriteId {
+  /** A random id of one thread's writes to one vgroup. */
+  readonly session: number;
+  /** Ascends within the session, and has 32 bits. */
+  readonly number: number;
+  /** The session no longer waits for any write with a lower number than this. */
+  readonly oldest: number;
+}
 
 /** The contents of a mark. */
 export interface SubmitMark {
@@ -53,6 +66,7 @@ export interface SubmitMark {
   readonly number: number;
   /** With a sender: the statement for which the undo log keeps the changed rows, or 0. */
   readonly undoId: number;
+  readonly writeId: WriteId | undefined;
 }
 
 const UNMARKED: SubmitMark = {
@@ -63,6 +77,7 @@ const UNMARKED: SubmitMark = {
   sender: 0,
   number: 0,
   undoId: 0,
+  writeId: undefined,
 };
 
 /** Whether the header at this offset is a mark. */
@@ -74,17 +89,47 @@ export function isMarkAt(payload: Uint8Array, at: number): boolean {
 export function readMark(payload: Uint8Array): SubmitMark {
   if (!isMarkAt(payload, 0)) return UNMARKED;
   const view = new DataView(payload.buffer, payload.byteOffset);
-  const sender = view.getFloat64(SENDER_AT, true);
+  const hasWriteId = (payload[MODE_AT]! & HAS_WRITE_ID) !== 0;
+  const sender = hasWriteId ? 0 : view.getFloat64(SENDER_AT, true);
   const id = view.getFloat64(ID_AT, true);
   return {
-    mode: MODES[payload[MODE_AT]!]!,
+    mode: MODES[payload[MODE_AT]! & ~HAS_WRITE_ID]!,
     rule: RULES[payload[RULE_AT]! & RULE_MASK],
     mergeTarget: MERGE_TARGETS[payload[RULE_AT]! >> MERGE_SHIFT],
     copiedFrom: sender === 0 ? id : 0,
     sender,
-    number: view.getFloat64(NUMBER_AT, true),
+    number: hasWriteId ? 0 : view.getFloat64(NUMBER_AT, true),
     undoId: sender === 0 ? 0 : id,
+    writeId: hasWriteId ? readWriteId(view) : undefined,
   };
+}
+
+function readWriteId(mark: DataView): WriteId {
+  return {
+    session: mark.getFloat64(SENDER_AT, true),
+    number: mark.getUint32(NUMBER_AT, true),
+    oldest: mark.getUint32(OLDEST_AT, true),
+  };
+}
+
+/** Returns a copy of a payload with a write id. Its mark, if it has one, must have no sender. */
+export function withWriteId(payload: Uint8Array, id: WriteId): Uint8Array {
+  const added = isMarkAt(payload, 0) ? 0 : SUBMIT_MARK_BYTES;
+  // A short copy comes from Buffer's pool.
+  const copy = Buffer.allocUnsafe(added + payload.length);
+  copy.fill(0, 0, added);
+  copy.set(payload, added);
+  const view = new DataView(copy.buffer, copy.byteOffset);
+  view.setUint32(0, SUBMIT_MARK_BYTES, true);
+  putWriteId(view, id);
+  return copy;
+}
+
+function putWriteId(mark: DataView, { session, number, oldest }: WriteId): void {
+  mark.setUint8(MODE_AT, mark.getUint8(MODE_AT) | HAS_WRITE_ID);
+  mark.setFloat64(SENDER_AT, session, true);
+  mark.setUint32(NUMBER_AT, number, true);
+  mark.setUint32(OLDEST_AT, oldest, true);
 }
 
 /** Returns a copy of an unmarked payload after a mark. */
@@ -98,6 +143,7 @@ export function markSubmit(
     sender = 0,
     number = 0,
     undoId = 0,
+    writeId,
   }: Partial<SubmitMark>,
 ): Uint8Array<ArrayBuffer> {
   const marked = new Uint8Array(SUBMIT_MARK_BYTES + payload.length);
@@ -108,6 +154,7 @@ export function markSubmit(
   view.setFloat64(ID_AT, sender === 0 ? copiedFrom : undoId, true);
   view.setFloat64(SENDER_AT, sender, true);
   view.setFloat64(NUMBER_AT, number, true);
+  if (writeId !== undefined) putWriteId(view, writeId);
   marked.set(payload, SUBMIT_MARK_BYTES);
   return marked;
 }

@@ -26,19 +26,38 @@ export function isOverridable(name: string): boolean {
   return overridableNames.has(name);
 }
 
+/**
+ * The text of a setting whose default depends on `compatibleWith` or on the dnodes, and which nobody
+ * has set. Only a cluster with `Level.unsetSettings` stores it.
+ */
+export const UNSET = 'default';
+
+/**
+ * The values that a cluster has if it is older than these settings, because their defaults would
+ * change behaviour that its existing clients may rely on.
+ */
+export const VALUES_AFTER_UPGRADE: ReadonlyMap<string, string> = new Map([
+  ['postgresResults', '0.3'],
+  ['autoSplit', '0'],
+  ['driverDialect', '2'],
+]);
+
 /** The cluster settings among some parameters, as text. */
 export function settingValuesOf(config: Partial<Config>): SettingValue[] {
   return clusterSettingNames
     .filter((name) => name in config)
-    .map((name) => ({ name, value: String(config[name]) }));
+    .map((name) => {
+      const isUnset = config.unset?.includes(name) === true && !isOverridable(name);
+      return { name, value: isUnset ? UNSET : String(config[name]) };
+    });
 }
 
-/** The reverse of `settingValuesOf`. Skips the settings of later releases. */
+/** The reverse of `settingValuesOf`. Skips unset settings, and those of later releases. */
 export function configOfSettings(values: readonly SettingValue[]): Partial<Config> {
   const config: Record<string, string | number> = {};
   for (const { name, value } of values) {
     const known = clusterSettingNames.find((one) => one === name);
-    if (known !== undefined)
+    if (known !== undefined && value !== UNSET)
       config[known] = parameters[known].kind === 'number' ? Number(value) : value;
   }
   return config;
@@ -57,7 +76,7 @@ export function requireSettingName(written: string): ParameterName {
 
 /** Reads a value as taos.cfg does, and throws TaosError for anything of which that would warn. */
 export function readSetting(name: ParameterName, text: string): string {
-  if (name === 'arbitrator' && text === '') return text;
+  if ((name === 'arbitrator' || name === 'defaultPasswordFrom') && text === '') return text;
   const { value, finding } = readValue(name, splitLine(`${name} ${text}`)!, '');
   if (finding === undefined) return String(value);
   // What a file does with such a line is of no concern here.

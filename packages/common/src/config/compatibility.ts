@@ -3,13 +3,22 @@
  * The package `query` has the rules of selects, in `dialect/`.
  */
 import { SCHEMALESS_TIME } from '../types/schema-limits.ts';
-import type { SqlDialect } from '../types/sql-dialect.ts';
+import { parseSqlDialect, type SqlDialect } from '../types/sql-dialect.ts';
+import type { Config } from './parameters.ts';
 
 /** The behaviour that applications expect of a server, whatever their dialect. */
 export interface Compatibility {
   /** The defaults of the parameters with these names. */
   readonly sqlDialect: number;
   readonly restfulDialect: string;
+  readonly restfulRowLimit: number;
+  readonly newUserPrivilege: string;
+  readonly update: number;
+  /**
+   * Unless `replica` and `quorum` are set, a new database has three replicas if there are dnodes
+   * for them, and three replicas have `quorum 2`.
+   */
+  readonly replicatesByDefault: boolean;
   /** Every client of TDengine 3's response format counts as one of its drivers. */
   readonly assumesDrivers: boolean;
   /** Table definitions in dialect 3 call the type BINARY VARCHAR. */
@@ -35,6 +44,10 @@ export interface Compatibility {
 export const TDENGINE_2: Compatibility = {
   sqlDialect: 2,
   restfulDialect: 'auto',
+  restfulRowLimit: 0,
+  newUserPrivilege: 'none',
+  update: 2,
+  replicatesByDefault: true,
   assumesDrivers: false,
   saysVarchar: false,
   hasTdengine3Codes: false,
@@ -43,6 +56,14 @@ export const TDENGINE_2: Compatibility = {
   keepsSentTypes: false,
   valueName: 'value',
   timeName: 'ts',
+};
+
+const TDENGINE_2_1: Compatibility = {
+  ...TDENGINE_2,
+  restfulRowLimit: 10_240,
+  newUserPrivilege: 'write',
+  update: 0,
+  replicatesByDefault: false,
 };
 
 const TDENGINE_3: Compatibility = {
@@ -66,6 +87,7 @@ const TDENGINE_3_3: Compatibility = {
 
 const BY_VERSION: ReadonlyMap<unknown, Compatibility> = new Map([
   [2, TDENGINE_2],
+  [2.1, TDENGINE_2_1],
   [3, TDENGINE_3],
   [3.3, TDENGINE_3_3],
 ]);
@@ -73,6 +95,24 @@ const BY_VERSION: ReadonlyMap<unknown, Compatibility> = new Map([
 /** The meaning of a value of `compatibleWith`. */
 export function compatibilityOf(compatibleWith: unknown): Compatibility {
   return BY_VERSION.get(compatibleWith) ?? TDENGINE_2;
+}
+
+/** The parameters whose default `compatibleWith` decides. */
+export const COMPATIBLE_DEFAULTS = [
+  'sqlDialect',
+  'restfulDialect',
+  'restfulRowLimit',
+  'newUserPrivilege',
+  'update',
+] as const satisfies readonly (keyof Compatibility)[];
+
+/** The dialect of a request that names none, and whose user has none. */
+export function defaultDialectOf(
+  config: Pick<Config, 'sqlDialect' | 'driverDialect' | 'unset'>,
+  isDriver: boolean,
+): SqlDialect {
+  const isChosen = config.sqlDialect !== 2 || !config.unset.includes('sqlDialect');
+  return parseSqlDialect(String(isDriver && !isChosen ? config.driverDialect : config.sqlDialect));
 }
 
 /** How a dialect reads statements other than selects. */

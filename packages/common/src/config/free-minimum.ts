@@ -19,9 +19,6 @@ const DEFAULT_SHARES = {
 /** A parameter that keeps space free. */
 export type MinimumName = keyof typeof DEFAULT_SHARES;
 
-/** All such parameters. */
-export const MINIMUM_NAMES = Object.keys(DEFAULT_SHARES) as readonly MinimumName[];
-
 /** The value of such a parameter, before the disk's size is known. */
 export interface FreeMinimum {
   readonly bytes: number;
@@ -32,7 +29,7 @@ export interface FreeMinimum {
 /** Reads a minimum from the configuration. */
 export function freeMinimumOf(config: Config, name: MinimumName): FreeMinimum {
   const bytes = config[name] * GIB;
-  const isDefault = config.defaultMinimums.includes(name);
+  const isDefault = config.unset.includes(name);
   return isDefault ? { bytes, maxShare: DEFAULT_SHARES[name] } : { bytes };
 }
 

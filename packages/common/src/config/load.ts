@@ -12,8 +12,7 @@
  * also returned as a list, and remotes (remotes.ts), whose lines accumulate.
  */
 import { TextEncodingError, decodeText, hasInvalidBytes } from '../text/decode.ts';
-import { compatibilityOf } from './compatibility.ts';
-import { MINIMUM_NAMES } from './free-minimum.ts';
+import { COMPATIBLE_DEFAULTS, compatibilityOf } from './compatibility.ts';
 import type { HostDefaults } from './host.ts';
 import { splitLine, splitPlainLine, type ConfigLine } from './line.ts';
 import { nearestName } from './nearest-name.ts';
@@ -70,6 +69,8 @@ const byLowerName = new Map(parameterNames.map((name) => [name.toLowerCase(), na
 // `doorThreads` is the former name of `httpWorkers`.
 byLowerName.set('doorthreads', 'httpWorkers');
 
+const adaptiveNames = parameterNames.filter((name) => hasFlag(name, 'adaptive'));
+
 /** Parses taos.cfg, given as text or as the file's bytes; `fileName` goes into the problems. */
 export function parseConfig(
   source: string | Uint8Array,
@@ -118,7 +119,7 @@ export function defaultConfig(overrides: Partial<Config> = {}, host?: HostDefaul
 
 /**
  * Changes a configuration as further lines of its file would, so the defaults that depend on the
- * new values follow them. `set` has the parameters that the file sets.
+ * new values follow them. `set` has the parameters whose values in `config` were chosen.
  */
 export function overriddenConfig(
   config: Config,
@@ -126,8 +127,9 @@ export function overriddenConfig(
   overrides: Partial<Config>,
 ): Config {
   const values = { ...config, ...overrides };
-  deriveFromOthers(values, new Set([...set, ...Object.keys(overrides)]));
-  return values;
+  const chosen = new Set([...set, ...Object.keys(overrides)]);
+  deriveFromOthers(values, chosen);
+  return { ...values, unset: unsetNames(chosen) };
 }
 
 /** Formats a problem for the log, which shows the level separately. */
@@ -218,14 +220,17 @@ function withDerivedDefaults(values: Values, set: ReadonlySet<string>, host: Hos
   const ownEndPoint = `${values.fqdn}:${values.serverPort}`;
   values.firstEp = endPoint(String(values.firstEp), values.serverPort) || ownEndPoint;
   values.secondEp = endPoint(String(values.secondEp), values.serverPort) || ownEndPoint;
-  const defaultMinimums: readonly ParameterName[] = MINIMUM_NAMES.filter((name) => !set.has(name));
-  return { ...values, defaultMinimums } as Config; // each value was validated against its parameter
+  return { ...values, unset: unsetNames(set) } as Config; // each value was validated against its parameter
+}
+
+function unsetNames(set: ReadonlySet<string>): readonly ParameterName[] {
+  return adaptiveNames.filter((name) => !set.has(name));
 }
 
 function deriveFromOthers(values: Values, set: ReadonlySet<string>): void {
-  const { sqlDialect, restfulDialect } = compatibilityOf(values.compatibleWith);
-  if (!set.has('sqlDialect')) values.sqlDialect = sqlDialect;
-  if (!set.has('restfulDialect')) values.restfulDialect = restfulDialect;
+  for (const name of unsetNames(set)) values[name] = parameters[name].default;
+  const compatibility = compatibilityOf(values.compatibleWith);
+  for (const name of COMPATIBLE_DEFAULTS) if (!set.has(name)) values[name] = compatibility[name];
   if (set.has('restfulRowLimit') && !set.has('restfulDriverRowLimit'))
     values.restfulDriverRowLimit = values.restfulRowLimit;
 }

@@ -8,6 +8,7 @@
  * - `show`: listed by `show variables`
  * - `clusterWide`: a cluster setting (cluster-settings.ts)
  * - `overridable`: a cluster setting only while `alter cluster` has set it
+ * - `adaptive`: its default depends on more than this table, so `Config` says whether it is set
  * - `alterable`: accepted by `alter dnode`
  * - `log`: concerns logging
  * - `hidden`: not dumped
@@ -46,8 +47,8 @@ export type ParameterName = keyof typeof parameters;
 export type Config = {
   readonly [N in ParameterName]: (typeof parameters)[N] extends NumberParameter ? number : string;
 } & {
-  /** The minimums of free space that are not set, and so shrink on a small disk (free-minimum.ts). */
-  readonly defaultMinimums: readonly ParameterName[];
+  /** Of the parameters with the flag `adaptive`, those that nobody has set. */
+  readonly unset: readonly ParameterName[];
 };
 
 /** All names, in the table's order. */

@@ -47,6 +47,9 @@ export function readValue(name: ParameterName, line: ConfigLine, before: string 
     );
   }
   if (row.kind === 'number') return readNumber(name, row, parts);
+  // Spaces beside the commas of a list belong to its value.
+  if (name === 'defaultPasswordFrom')
+    return readText(name, row, { ...line, words: [parts.join(' ').replaceAll(/ ?, ?/gu, ',')] });
   return readText(name, row, name === 'timezone' ? { ...line, words: parts } : line);
 }
 

@@ -10,13 +10,16 @@ const NAMES = [
   'restfulRowLimit',
   'restfulDriverRowLimit',
   'keepColumnName',
+  'driverDialect',
+  'defaultPasswordFrom',
+  'unset',
 ] as const;
 
 /** The parameters that requests read, and that can change while the server runs. */
 export type RequestConfig = Pick<Config, (typeof NAMES)[number]>;
 
 /** More than those parameters allow. */
-const TEXT_BYTES = 1024;
+const TEXT_BYTES = 2048;
 const COUNTER_BYTES = Int32Array.BYTES_PER_ELEMENT;
 
 /**

@@ -96,7 +96,10 @@ const table = [
     printed: 'always',
     column: { name: 'replica', type: SqlType.SMALLINT },
     clientName: 'replications',
-    doc: { meaning: 'copies, each on its own dnode; new ones fill in the background' },
+    doc: {
+      default: '3 in a cluster with three dnodes or more, otherwise 1',
+      meaning: 'copies, each on its own dnode; new ones fill in the background',
+    },
   },
   {
     name: 'quorum',
@@ -109,7 +112,7 @@ const table = [
     column: { name: 'quorum', type: SqlType.SMALLINT },
     clientName: 'quorum',
     doc: {
-      default: '1; [2 with `replica 3` in dialect 3](#the-quorum-follows-the-replicas)',
+      default: '1; [2 with three replicas](#the-quorum-follows-the-replicas)',
       range: '1–2, ≤ `replica`',
       meaning:
         'replicas that hold a write before it is acknowledged; 1 can lose the newest writes in a failover',
@@ -143,7 +146,7 @@ const table = [
     doc: {
       range: `\`days\`–${KEEP_MAX}; from 1 if \`future\` or \`max_size\` is set`,
       meaning:
-        '[retention](../automate/retention.md) in days; older rows are rejected and expire. Of a list such as `30,90,365`, dialect 3 takes the last',
+        '[retention](../automate/retention.md) in days; older rows are rejected and expire. Of a list such as `30,90,365`, the largest counts',
     },
   },
   {
@@ -262,12 +265,11 @@ const table = [
     syntax: 'integer',
     field: 'update',
     range: [0, 2],
-    default: 0,
+    default: 2,
     isAlterable: true,
     printed: 'in dialect 3',
     column: { name: 'update', type: SqlType.TINYINT, isPublic: true },
     doc: {
-      default: '0; 2 in [dialect 3](../query/dialects.md)',
       meaning:
         '[duplicate timestamps](../write/insert.md#duplicate-timestamps): discard, replace or merge',
     },

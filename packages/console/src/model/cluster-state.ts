@@ -73,8 +73,6 @@ export interface ConnectedDnode {
   readonly privilege: 'super' | 'writable' | 'readable';
   /** Why the mnode is unreachable; '' if it is reachable. */
   readonly trouble: string;
-  /** Whether the dnode accepts logins on more than loopback. */
-  readonly isOpenToNetwork: boolean;
   /** With `trouble`: when the mnode last responded, in Unix ms; 0 if it never did. */
   readonly listedAt?: number;
 }

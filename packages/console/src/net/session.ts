@@ -2,15 +2,7 @@
  * The current login. The password stays in this browser tab: in memory, and in `sessionStorage` so
  * that it survives a reload. It is sent only in a header, never in a URL.
  */
-import {
-  DEFAULT_PASSWORD,
-  ROOT_USER,
-  dialectNamed,
-  findZone,
-  timeZone,
-  type SqlDialect,
-  type TimeZone,
-} from '@tdnode/common';
+import { dialectNamed, findZone, timeZone, type SqlDialect, type TimeZone } from '@tdnode/common';
 import { serverErrorOf } from './server-error.ts';
 
 /** A login that the server has accepted. */
@@ -45,11 +37,6 @@ export function browserZone(): TimeZone | undefined {
 function authorizationOf(user: string, password: string): string {
   const bytes = new TextEncoder().encode(`${user}:${password}`);
   return `Basic ${btoa(String.fromCodePoint(...bytes))}`;
-}
-
-/** Whether this is root's login with the password of a new cluster. */
-export function usesDefaultPassword({ authorization }: Session): boolean {
-  return authorization === authorizationOf(ROOT_USER, DEFAULT_PASSWORD);
 }
 
 function post(

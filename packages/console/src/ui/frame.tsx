@@ -1,7 +1,7 @@
 import { useCallback, useEffect, useState } from 'preact/hooks';
 import { isUserDatabase } from '../model/cluster-state.ts';
 import { linkedSupertable, supertableLink, type SupertableName } from '../model/supertable-link.ts';
-import { usesDefaultPassword, type Session } from '../net/session.ts';
+import type { Session } from '../net/session.ts';
 import { useWords } from '../words/choose.ts';
 import { ActionContext, ActionDialog, type Action } from './action.tsx';
 import { AlertsPage } from './alerts/alerts-page.tsx';
@@ -124,10 +124,7 @@ export function Frame({ session, onSession, onLeave, ...choice }: Props) {
             {words.login.leave}
           </button>
         </header>
-        <div>
-          <Connection live={live} />
-          {page !== 'query' && <PasswordWarning live={live} session={session} />}
-        </div>
+        <Connection live={live} />
         <DropNotices session={session}>
           <Pages page={page} supertable={supertable} live={live} session={session} />
         </DropNotices>
@@ -224,11 +221,4 @@ function Connection({ live }: { readonly live: Live }) {
       {text}
     </p>
   );
-}
-
-function PasswordWarning({ live, session }: { readonly live: Live; readonly session: Session }) {
-  const words = useWords();
-  const isOpen = live.state?.here['dnode']?.isOpenToNetwork === true;
-  if (!isOpen || !usesDefaultPassword(session)) return null;
-  return <aside class="password-warning">{words.connection.defaultPassword}</aside>;
 }

@@ -59,8 +59,6 @@ export const en = {
     waiting: 'Connecting …',
     stale: 'Out of date: the connection is lost.',
     noMaster: (why: string) => `The cluster’s state is out of date: ${why}`,
-    defaultPassword:
-      'This dnode is open to the network, and root has the default password. Change it, or set listenHost to localhost.',
     lost: 'No connection to this dnode. Showing the last known state and retrying.',
   },
   run: 'Run',

@@ -51,8 +51,6 @@ export const zh: Words = {
     waiting: '正在连接……',
     stale: '连接已断开，数据不是最新的。',
     noMaster: (why) => `集群状态不是最新的：${why}`,
-    defaultPassword:
-      '此 dnode 对网络开放，而 root 仍在使用默认密码。请修改密码，或将 listenHost 设为 localhost。',
     lost: '与此 dnode 的连接已断开。页面显示断开前的状态，并在重试。',
   },
   run: '执行',

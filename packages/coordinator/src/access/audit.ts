@@ -33,10 +33,11 @@ export class Audit {
   }
 
   /** Records a refused login. `address` is `ip:port`. */
-  recordRefusedLogin(user: string, address: string): void {
+  recordRefusedLogin(user: string, address: string, reason?: string): void {
     this.#refusedLogins++;
     const host = address.slice(0, Math.max(0, address.lastIndexOf(':')));
-    this.#rateLimitedLog.warn(host, `a login from ${host} was refused: user ${quotedUser(user)}`);
+    const cause = reason ?? `user ${quotedUser(user)}`;
+    this.#rateLimitedLog.warn(host, `a login from ${host} was refused: ${cause}`);
   }
 
   /** Logs a successful statement if it is administrative and came from a client. */

@@ -1,4 +1,4 @@
-import { ErrorCode, tokenOwner } from '@tdnode/common';
+import { ErrorCode, ROOT_USER, errorMessageOf, tokenOwner } from '@tdnode/common';
 import type {
   LoginClient,
   ScramChallenge,
@@ -7,18 +7,32 @@ import type {
   UserMeta,
 } from '@tdnode/contracts';
 import { Level } from '@tdnode/contracts';
+import { DefaultPasswordRule, addressOf, type LoginSource } from '@tdnode/rpc';
 import { requireLoginLength } from './login-length.ts';
 import { codeOf } from '../sessions/observe.ts';
 import type { CoordinatorOptions } from '../coordinator-options.ts';
 
-type LoginOptions = Pick<CoordinatorOptions, 'mnode' | 'featureLevel' | 'audit'>;
+type LoginOptions = Pick<
+  CoordinatorOptions,
+  'mnode' | 'featureLevel' | 'audit' | 'clock' | 'endPoints' | 'defaultPasswordFrom'
+>;
 
 /** Checks credentials with the mnode, and records refusals in the audit log. */
 export class Logins {
   readonly #options: LoginOptions;
+  readonly #defaultPassword: DefaultPasswordRule;
 
   constructor(options: LoginOptions) {
+    const { clock, endPoints = () => [], defaultPasswordFrom: networks = () => '' } = options;
     this.#options = options;
+    this.#defaultPassword = new DefaultPasswordRule({ clock, endPoints, networks });
+  }
+
+  admitDefaultPassword(source: LoginSource): Promise<void> | undefined {
+    return this.#defaultPassword.admit(source)?.catch((error: unknown) => {
+      this.#options.audit?.recordRefusedLogin(ROOT_USER, addressOf(source), errorMessageOf(error));
+      throw error;
+    });
   }
 
   authenticate(user: string, password: string, client: LoginClient): Promise<UserMeta> {

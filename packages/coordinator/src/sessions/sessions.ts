@@ -42,7 +42,7 @@ export class Sessions {
   }
 
   dialectOfUser({ dialect }: UserMeta): SqlDialect {
-    return dialect ?? this.#options.dialect();
+    return dialect ?? this.#options.dialect(false);
   }
 
   /** Selects the database for the client's later requests. */

@@ -8,7 +8,7 @@ import {
 } from '@tdnode/contracts';
 
 /** Sends a payload with retries. Unless `isIdempotent`, it must not repeat one that may have run. */
-type SendChanges = (payload: Uint8Array, isIdempotent: boolean) => Promise<WriteResult>;
+export type SendWrite = (payload: Uint8Array, isIdempotent: boolean) => Promise<WriteResult>;
 
 /**
  * Makes this process's changes to a vgroup (deletes, tags and tables) take effect in order, and once
@@ -28,7 +28,7 @@ export class ChangeOrder {
   }
 
   /** Calls `send` when the vgroup's earlier changes have succeeded or failed. */
-  run(vgId: VgId, payload: Uint8Array, send: SendChanges): Promise<WriteResult> {
+  run(vgId: VgId, payload: Uint8Array, send: SendWrite): Promise<WriteResult> {
     const write = (): Promise<WriteResult> => this.#sendNumbered(payload, send);
     const before = this.#pending.get(vgId);
     const result = before === undefined ? write() : before.then(write, write);
@@ -40,7 +40,7 @@ export class ChangeOrder {
     return result;
   }
 
-  #sendNumbered(payload: Uint8Array, send: SendChanges): Promise<WriteResult> {
+  #sendNumbered(payload: Uint8Array, send: SendWrite): Promise<WriteResult> {
     if (isRepeatablePayload(payload)) return send(payload, true);
     // Vnodes of older releases cannot recognize a retry, so the client gets the unknown outcome.
     if (this.#featureLevel() < Level.changeIds) return send(payload, false);

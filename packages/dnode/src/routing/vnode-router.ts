@@ -12,6 +12,7 @@ import {
   type VgId,
 } from '@tdnode/common';
 import {
+  Level,
   NetworkError,
   RedirectError,
   isStream,
@@ -25,7 +26,7 @@ import {
 } from '@tdnode/contracts';
 import { lostVgroup, outageRemedy } from '@tdnode/mnode';
 import type { Absences } from './absences.ts';
-import { ChangeOrder } from './change-order.ts';
+import { ChangeOrder, type SendWrite } from './change-order.ts';
 import type { ClusterMap } from '../state/cluster-map.ts';
 import { decideRetry, isMissingVnode, isReplicaFault, type FailedAttempt } from './retry-policy.ts';
 import { RoutedStream } from './routed-stream.ts';
@@ -37,6 +38,7 @@ import {
 } from './replica-survey.ts';
 import { ReadSpreader } from './read-spreader.ts';
 import { SilenceWatch } from './silence-watch.ts';
+import { WriteSessions } from './write-sessions.ts';
 
 /** The placement of vgroups (which dnodes hold their replicas), from the cached metadata. */
 export interface VgroupPlacements {
@@ -44,7 +46,7 @@ export interface VgroupPlacements {
   replicasOf(vgId: number): readonly number[] | undefined;
   /**
    * Whether the database ignores a row whose timestamp already exists (`update 0`), which makes
-   * writes of rows idempotent.
+   * writes of rows idempotent below `Level.writeIds`.
    */
   keepsFirst(vgId: number): boolean;
   /** Reloads the vgroup's placement from the mnode. */
@@ -139,6 +141,7 @@ export class VnodeRouter {
   readonly #refreshing = new Set<number>();
   readonly #spreader = new ReadSpreader();
   readonly #changes: ChangeOrder;
+  readonly #sessions = new WriteSessions(systemRandom);
   readonly #silence: SilenceWatch;
   #isClosed = false;
 
@@ -159,25 +162,29 @@ export class VnodeRouter {
   #routeWrite(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {
     const { map, local, hasLocal } = this.#options;
     if (map.isAlone && hasLocal(vgId)) return local.write(vgId, kind, payload);
-    // The caller may reuse its buffer before the retries end. A short copy comes from Buffer's pool.
-    const own = Buffer.from(payload);
     const send = (bytes: Uint8Array, isIdempotent: boolean): Promise<WriteResult> =>
       this.#call(vgId, isIdempotent, (vnode) => vnode.write(vgId, kind, bytes));
+    // Each kind is copied, because the caller may reuse its buffer before the retries end.
     switch (kind) {
-      case 'submit': {
-        // A write may be retried if it names its sender, since the vnode then recognizes the
-        // repeat. Otherwise a retry could overwrite newer values, and is safe only if the first row
-        // with a timestamp stays.
-        const { mode, rule, sender } = readMark(own);
-        const keepsFirst =
-          mode === 'insert' && rule !== 'overwrite' && this.#options.placements.keepsFirst(vgId);
-        return send(own, sender !== 0 || keepsFirst);
-      }
+      case 'submit':
+        return this.#sendRows(vgId, payload, send);
       case 'change':
-        return this.#changes.run(vgId, own, send);
+        return this.#changes.run(vgId, Buffer.from(payload), send);
       case 'digest':
-        return send(own, true);
+        return send(Buffer.from(payload), true);
     }
+  }
+
+  #sendRows(vgId: VgId, payload: Uint8Array, send: SendWrite): Promise<WriteResult> {
+    const { featureLevel, placements } = this.#options;
+    const { mode, rule, sender } = readMark(payload);
+    // A correction names its sender, by which the vnode recognizes a repeat.
+    if (sender !== 0) return send(Buffer.from(payload), true);
+    if (featureLevel() >= Level.writeIds)
+      return this.#sessions.run(vgId, payload, (identified) => send(identified, true));
+    // Without an id, a retry could overwrite newer values unless the first row of a timestamp stays.
+    const keepsFirst = mode === 'insert' && rule !== 'overwrite' && placements.keepsFirst(vgId);
+    return send(Buffer.from(payload), keepsFirst);
   }
 
   /** Opens a stream from the leader or, with `isSpread` and `slaveQuery`, from any current replica. */

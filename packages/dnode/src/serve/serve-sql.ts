@@ -53,7 +53,9 @@ import {
 } from '@tdnode/contracts';
 import {
   addressOf,
+  isDefaultLogin,
   loginOf,
+  type LoginSource,
   readAuthorization,
   sendStream,
   watchLogin,
@@ -82,6 +84,8 @@ export interface SqlBackend extends Intake {
   ): Promise<RowsWritten>;
   /** Throws TaosError on a wrong password. */
   authenticate(user: string, password: string, client: LoginClient): Promise<unknown>;
+  /** Rejects if this client may not use root's default password. */
+  admitDefaultPassword(source: LoginSource): Promise<void> | undefined;
   /** The user's dialect, or else the server's. */
   dialectOf(request: { readonly user: string; readonly dialect: undefined }): Promise<SqlDialect>;
   /** Lists the caller in `show connections`. */
@@ -134,6 +138,8 @@ export function serveSqlClients(server: RpcServer, service: SqlBackend): void {
         async logIn() {
           const login = credentials(request);
           await service.authenticate(login.user, login.password, loginOf(request));
+          if (isDefaultLogin(login.user, login.password))
+            await service.admitDefaultPassword(request);
           return login;
         },
         withBody: (limits, use) => withClientBody(request, { ...limits, intake: service }, use),

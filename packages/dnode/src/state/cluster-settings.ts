@@ -1,5 +1,7 @@
 import {
   SharedSettings,
+  UNSET,
+  VALUES_AFTER_UPGRADE,
   clusterSettingNames,
   configOfSettings,
   errorMessageOf,
@@ -59,7 +61,7 @@ export class ClusterSettings implements SettingsHost {
     this.#logger = logger;
     this.file = settingValuesOf(own);
     this.mnodeConfig = mnodeConfig(own, remotes);
-    this.#apply(this.#readSaved() ?? { version: UNSTORED, values: [] });
+    this.#apply(this.#readSaved());
   }
 
   /** taos.cfg with the cluster's values. */
@@ -67,9 +69,9 @@ export class ClusterSettings implements SettingsHost {
     return this.#config;
   }
 
-  /** The part of `config` that the cluster decides. */
-  get values(): Partial<Config> {
-    return { ...configOfSettings(settingValuesOf(this.#config)), ...this.shared.current() };
+  /** `config` with what `alter local` has set. */
+  get values(): Config {
+    return { ...this.#config, ...this.shared.current() };
   }
 
   /**
@@ -114,8 +116,19 @@ export class ClusterSettings implements SettingsHost {
     this.adopt({ version: UNSTORED, values: settingValuesOf(parameters ?? {}) });
   }
 
-  #apply({ version, values }: SentSettings): void {
-    this.#config = overriddenConfig(this.#own, this.#setByFile, configOfSettings(values));
+  /** `settings` is undefined for a dnode that has never had any. */
+  #apply(settings: SentSettings | undefined): void {
+    const { version = UNSTORED, values = [] } = settings ?? {};
+    // The mnode of an earlier release stores no `driverDialect`, and all dnodes must agree with it.
+    const implied = { name: 'driverDialect', value: VALUES_AFTER_UPGRADE.get('driverDialect')! };
+    const overrides = configOfSettings(settings === undefined ? [] : [implied, ...values]);
+    // If the cluster leaves a setting to its default, this dnode's file does not set it either.
+    const unset = values.filter(({ value }) => value === UNSET).map(({ name }) => name);
+    this.#config = overriddenConfig(
+      this.#own,
+      this.#setByFile.difference(new Set(unset)),
+      overrides,
+    );
     this.setLocal(this.#local);
     this.#isStored = version !== UNSTORED;
     if (this.#isStored) Object.assign(this.mnodeConfig, mnodeConfig(this.#config, this.#remotes));
@@ -138,9 +151,12 @@ export class ClusterSettings implements SettingsHost {
     for (const name of clusterSettingNames) {
       if (this.#config[name] === before[name]) continue;
       const text = `${name} is '${this.#config[name]}' in the cluster`;
+      const isLeftToCluster = !this.#setByFile.has(name) && VALUES_AFTER_UPGRADE.has(name);
+      const followsOthers = this.#own.unset.includes(name) && this.#config.unset.includes(name);
       if (isOverridable(name))
         this.#logger.info('DND', `${name} is '${this.#config[name]}' on this dnode`);
-      else if (this.#config[name] === this.#own[name]) this.#logger.info('DND', text);
+      else if (this.#config[name] === this.#own[name] || isLeftToCluster || followsOthers)
+        this.#logger.info('DND', text);
       else
         this.#logger.warn(
           'DND',

@@ -1,6 +1,6 @@
 /** Derives the mnode's settings from taos.cfg. */
 import { openTarget } from '@tdnode/backup-store';
-import { ReloadableRemotes, defaultDbOptions, type Config } from '@tdnode/common';
+import { ReloadableRemotes, compatibilityOf, defaultDbOptions, type Config } from '@tdnode/common';
 import type { MnodeConfig } from '@tdnode/mnode';
 
 /** Returns the mnode's directory within dataDir. */
@@ -11,6 +11,7 @@ export function mnodeFolder({ dataDir }: Config): string {
 /** Extracts the mnode's parameters from the configuration and converts their units. */
 export function mnodeConfig(config: Config, remotes = new ReloadableRemotes(config)): MnodeConfig {
   const password = process.env['TDNODE_ROOT_PASSWORD'] ?? '';
+  const { replicatesByDefault } = compatibilityOf(config.compatibleWith);
   return {
     placement: {
       maxVgroupsPerDb: config.maxVgroupsPerDb,
@@ -19,6 +20,10 @@ export function mnodeConfig(config: Config, remotes = new ReloadableRemotes(conf
       maxTablesPerVnode: config.maxTablesPerVnode,
     },
     dbDefaults: defaultDbOptions(config),
+    raisesDefaults: {
+      replica: replicatesByDefault && config.unset.includes('replica'),
+      quorum: replicatesByDefault && config.unset.includes('quorum'),
+    },
     cluster: {
       numOfMnodes: config.numOfMnodes,
       balance: config.balance,

@@ -119,6 +119,11 @@ export class WorkerDnode {
     };
   }
 
+  /** The `fqdn:port` of all dnodes. */
+  get endPoints(): readonly string[] {
+    return this.#map.dnodes.map(({ endPoint }) => endPoint);
+  }
+
   /** Handles a message from `WorkerAccess`. */
   receive(message: DnodeMessage): void {
     switch (message.kind) {

@@ -10,11 +10,16 @@ import {
   tokenOwner,
 } from '@tdnode/common';
 import type { LoginClient } from '@tdnode/contracts';
-import { loginOf, readAuthorization, type Authorization, type Login } from '@tdnode/rpc';
+import {
+  isDefaultLogin,
+  loginOf,
+  readAuthorization,
+  type Authorization,
+  type Login,
+} from '@tdnode/rpc';
 import type { SqlService } from '@tdnode/coordinator';
 import type { FastifyInstance, FastifyRequest, onRequestHookHandler } from 'fastify';
 import { isCrossSiteForm } from './browser.ts';
-import { refuseDefaultPassword } from './default-password.ts';
 import { isLocal } from './local-client.ts';
 
 /**
@@ -43,14 +48,9 @@ declare module 'fastify' {
 
 /** Dependencies and settings of `Authenticator`. */
 export interface AuthOptions {
-  readonly service: Pick<SqlService, 'authenticate' | 'isKnown'>;
+  readonly service: Pick<SqlService, 'authenticate' | 'isKnown' | 'admitDefaultPassword'>;
   /** Takes the place of `service` for the routes that must work without an mnode leader. */
   readonly checkStatusLogin?: (login: Login, client: LoginClient) => Promise<void>;
-  /**
-   * restDefaultPassword. If false, root's default password is accepted only from this host.
-   * Default: true.
-   */
-  readonly takesDefaultPassword?: boolean;
 }
 
 /** Thrown when a request of the `protocol` scheme carries no credentials. */
@@ -161,9 +161,16 @@ export class Authenticator {
   }
 
   #check(request: IncomingMessage, login: Login, scheme: AuthScheme): Promise<void> | undefined {
-    const { service, checkStatusLogin, takesDefaultPassword } = this.#options;
+    const { service } = this.#options;
     if (isCrossSiteForm(request.headers)) throw crossSiteRequest(request);
-    if (takesDefaultPassword === false) refuseDefaultPassword(request, login);
+    const verifying = this.#verify(request, login, scheme);
+    if (!isDefaultLogin(login.user, login.password)) return verifying;
+    if (verifying === undefined) return service.admitDefaultPassword(request);
+    return verifying.then(() => service.admitDefaultPassword(request));
+  }
+
+  #verify(request: IncomingMessage, login: Login, scheme: AuthScheme): Promise<void> | undefined {
+    const { service, checkStatusLogin } = this.#options;
     if (checkStatusLogin !== undefined && (scheme === 'status' || scheme === 'remote'))
       return checkStatusLogin(login, loginOf(request));
     if (service.isKnown?.(login.user, login.password) === true) return undefined;

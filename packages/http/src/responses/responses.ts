@@ -1,5 +1,6 @@
 /** Short responses (acknowledgements, notices and errors), each sent in one write. */
 import { cutText, CorruptionError, ErrorCode, TaosError, errorHttpStatus } from '@tdnode/common';
+import { DefaultPasswordError } from '@tdnode/rpc';
 import type { FastifyReply } from 'fastify';
 import { isFromBrowser } from '../auth/browser.ts';
 import { JSON_TYPE, errorResponse, errorResponse3 } from '../formats/json/envelope.ts';
@@ -57,15 +58,18 @@ function bodyDetailOf({ detail }: TaosError, url: string): string | undefined {
 }
 
 function statusOf(error: TaosError): number {
+  if (error instanceof DefaultPasswordError) return 503;
   if (error instanceof UnsupportedEncodingError) return 415;
   return error.code === ErrorCode.RPC_APP_ERROR ? 500 : errorHttpStatus(error.code);
 }
 
 /**
  * Sends an error in the TDengine 3 format: status 401 for authentication failures, 500 for internal
- * errors, and otherwise 200.
+ * errors, 503 for the default password, and otherwise 200.
  */
 export function sendError3(reply: FastifyReply, error: TaosError, settings: FormatSettings): void {
+  if (error instanceof DefaultPasswordError)
+    return sendJson(reply.code(statusOf(error)), errorResponse3(error));
   const isUnauthenticated =
     error.code === ErrorCode.RPC_AUTH_FAILURE || isAuthHeaderError(error.code);
   const status = error.code === ErrorCode.RPC_APP_ERROR ? 500 : isUnauthenticated ? 401 : 200;

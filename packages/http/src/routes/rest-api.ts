@@ -16,7 +16,7 @@ import {
   type Logger,
   type TimeZone,
 } from '@tdnode/common';
-import { encodeToken } from '@tdnode/rpc';
+import { DefaultPasswordError, encodeToken } from '@tdnode/rpc';
 import type { SqlResult, SqlService } from '@tdnode/coordinator';
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest, RouteHandler } from 'fastify';
 import { acceptsGzip } from '../requests/accept.ts';
@@ -200,6 +200,7 @@ export class RestApi {
     } catch (error) {
       // The Grafana plugin expects 2.1.2's code for an unknown user. Here that code means only that
       // the user or the password is wrong.
+      if (error instanceof DefaultPasswordError) throw error;
       const isRefused = asTaosError(error).code === ErrorCode.RPC_AUTH_FAILURE;
       throw isRefused && request.path.startsWith('/grafana')
         ? new TaosError(ErrorCode.MND_INVALID_USER)

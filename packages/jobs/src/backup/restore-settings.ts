@@ -1,4 +1,10 @@
-import { parameters, readSetting, clusterSettingNames, type SettingValue } from '@tdnode/common';
+import {
+  UNSET,
+  parameters,
+  readSetting,
+  clusterSettingNames,
+  type SettingValue,
+} from '@tdnode/common';
 import type { StoredSetting } from '@tdnode/contracts';
 
 /**
@@ -7,10 +13,21 @@ import type { StoredSetting } from '@tdnode/contracts';
  */
 const OF_THE_SITE: ReadonlySet<string> = new Set([
   'arbitrator',
+  'defaultPasswordFrom',
   'replica',
   'backupWal',
   'backupInterval',
   'backupKeep',
+]);
+
+/**
+ * The defaults of releases up to 0.7.0, whose backups do not say whether someone chose them. They
+ * lose rows or give away rights, so only a statement brings them back.
+ */
+const FORMER_DEFAULTS: ReadonlyMap<string, string> = new Map([
+  ['newUserPrivilege', 'write'],
+  ['update', '0'],
+  ['quorum', '1'],
 ]);
 
 /**
@@ -32,10 +49,11 @@ export function restoredSettings(
     const wanted = saved.find((one) => one.name === name);
     const own = current.find((one) => one.name === name);
     if (wanted === undefined || own === undefined || wanted.value === own.value) continue;
+    if (wanted.value === UNSET) continue;
     // The default zone is the host's, which is UTC unless someone has set it.
     const byDefault = name === 'timezone' ? ['UTC', 'Etc/UTC'] : [String(parameters[name].default)];
-    const isUnset = own.origin === 'taos.cfg' && byDefault.includes(own.value);
-    if (isUnset && !OF_THE_SITE.has(name))
+    const isUnset = own.origin === 'taos.cfg' && [UNSET, ...byDefault].includes(own.value);
+    if (isUnset && !OF_THE_SITE.has(name) && FORMER_DEFAULTS.get(name) !== wanted.value)
       taken.push({ ...own, value: readSetting(name, wanted.value), origin: 'restore cluster' });
     else left.push(wanted);
   }

@@ -49,6 +49,15 @@ export async function checkProof(
   return users.get(proof.user)?.hash === user?.hash ? signature : undefined;
 }
 
+/** Whether a client that answers this challenge logs in as root with the default password. */
+export async function provesDefaultPassword(
+  proof: ScramProof,
+  { salt }: ScramChallenge,
+): Promise<boolean> {
+  if (proof.user !== ROOT_USER) return false;
+  return signatureFor(await verifierOf(DEFAULT_PASSWORD, salt), proof) !== undefined;
+}
+
 /**
  * With the public default password, root is created before the cluster has the feature level that
  * can store a verifier. That password's verifier can be computed instead.

@@ -50,9 +50,8 @@ export async function createDatabase(
   if (!quoted && !isIdentifier(name)) throw invalidOperation('invalid db name', name);
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw invalidOperation('name too long', name);
   const written = storedOptions(context, statement);
-  const configured = context.config.dbDefaults;
   const options = checkedInDialect(dialect, (one) =>
-    newOptions({ configured, dialect: one }, written, maxReplicas(context.cluster)),
+    newOptions({ config: context.config, dialect: one }, written, maxReplicas(context.cluster)),
   );
   if (stateOf(context).dbs.has(name)) {
     if (statement.ifNotExists) return done;
@@ -79,7 +78,7 @@ export async function alterDatabase(
 ): Promise<AdminResult> {
   const { name } = statement;
   const change = changeOptions(
-    { configured: context.config.dbDefaults, dialect },
+    { config: context.config, dialect },
     storedOptions(context, statement),
   );
   const setsLimit = statement.options.some((option) => option.name === 'max_size');

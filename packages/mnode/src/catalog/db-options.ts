@@ -22,6 +22,11 @@ import {
   type SqlDialect,
 } from '@tdnode/common';
 import type { Option } from '@tdnode/sql';
+import type { MnodeConfig } from '../config.ts';
+
+/** With these options, a database loses neither rows nor service with any one host. */
+export const SAFE_REPLICA = 3;
+export const SAFE_QUORUM = 2;
 
 /**
  * The value of `update` with which a row with a duplicate timestamp overwrites only the columns
@@ -35,8 +40,7 @@ type Changes = Partial<Mutable<DbOptions>>;
 
 /** What decides the options that a statement omits. */
 export interface OptionDefaults {
-  /** From taos.cfg. */
-  readonly configured: DbOptions;
+  readonly config: Pick<MnodeConfig, 'dbDefaults' | 'raisesDefaults'>;
   readonly dialect: SqlDialect;
 }
 
@@ -48,11 +52,15 @@ export function newOptions(
   written: readonly Option[],
   dnodes: number,
 ): DbOptions {
-  const { configured, dialect } = defaults;
-  const changes = readOptions(written, dialect, false);
+  const { config, dialect } = defaults;
+  const configured = config.dbDefaults;
+  const changes = readOptions(written, false);
+  // TDengine 2.1 refuses tiers here, which loses nothing.
+  if (dialect !== 2 && changes.keep !== undefined) changes.keep = withoutTiers(changes.keep);
+  changes.replica ??= defaultReplication(defaults, dnodes).replica;
   if (dialect !== 2) changes.update ??= MERGE_UPDATES;
   if (traitsOf(dialect).acceptsAnyFuture) changes.future ??= findDbOption('future')!.range![1];
-  changes.quorum ??= impliedQuorum(changes.replica ?? configured.replica, configured, defaults);
+  changes.quorum ??= impliedQuorum(changes.replica, configured, defaults);
   // A partition cannot be longer than the retention.
   changes.days ??= Math.min(configured.days, (changes.keep ?? configured.keep)[0]);
   const options = changed(configured, changes);
@@ -64,6 +72,17 @@ export function newOptions(
   return options;
 }
 
+/** The replicas and the quorum of a new database whose statement names neither. */
+export function defaultReplication(
+  defaults: OptionDefaults,
+  dnodes: number,
+): Pick<DbOptions, 'replica' | 'quorum'> {
+  const { dbDefaults, raisesDefaults } = defaults.config;
+  const isRaised = raisesDefaults.replica && dnodes >= SAFE_REPLICA;
+  const replica = isRaised ? SAFE_REPLICA : dbDefaults.replica;
+  return { replica, quorum: impliedQuorum(replica, dbDefaults, defaults) };
+}
+
 /**
  * Parses the options of `alter database`, throwing for an unknown option or a value out of range.
  * Returns a function that applies them to the current options and validates the result.
@@ -72,11 +91,10 @@ export function changeOptions(
   defaults: OptionDefaults,
   written: readonly Option[],
 ): (before: DbOptions, dnodes: number) => DbOptions {
-  const changes = readOptions(written, defaults.dialect, true);
+  const changes = readOptions(written, true);
   return (before, dnodes) => {
     if (changes.walLevel === 0) delete changes.walLevel;
-    if (changes.keep !== undefined)
-      changes.keep = [changes.keep[0], changes.keep[0], changes.keep[0]];
+    if (changes.keep !== undefined) changes.keep = withoutTiers(changes.keep);
     if (changes.replica !== undefined)
       changes.quorum ??= impliedQuorum(changes.replica, before, defaults);
     // Stored duplicates are resolved when they are read, so the stores' `update` must stay.
@@ -102,10 +120,11 @@ export function changeOptions(
 function impliedQuorum(
   replica: number,
   before: DbOptions,
-  { configured, dialect }: OptionDefaults,
+  { config, dialect }: OptionDefaults,
 ): number {
-  if (replica < 3) return Math.min(before.quorum, replica);
-  return dialect !== 2 ? 2 : Math.max(before.quorum, configured.quorum);
+  if (replica < SAFE_REPLICA) return Math.min(before.quorum, replica);
+  if (dialect !== 2 || config.raisesDefaults.quorum) return SAFE_QUORUM;
+  return Math.max(before.quorum, config.dbDefaults.quorum);
 }
 
 function checkBlockRows({ minRows, maxRows }: DbOptions): void {
@@ -131,7 +150,7 @@ function changed(before: DbOptions, changes: Changes): DbOptions {
 /**
  * If an option is repeated, the last one wins. Client errors take precedence over server errors.
  */
-function readOptions(written: readonly Option[], dialect: SqlDialect, alter: boolean): Changes {
+function readOptions(written: readonly Option[], alter: boolean): Changes {
   const changes: Changes = {};
   let serverError: TaosError | undefined;
   for (const option of written) {
@@ -146,7 +165,6 @@ function readOptions(written: readonly Option[], dialect: SqlDialect, alter: boo
     if (declared.field !== undefined) Object.assign(changes, { [declared.field]: value });
   }
   if (serverError !== undefined) throw serverError;
-  if (dialect !== 2 && changes.keep !== undefined) changes.keep = withoutTiers(changes.keep);
   return changes;
 }
 
@@ -195,10 +213,10 @@ function readKeep(option: Option): [number, number, number] {
   return [first, second, third];
 }
 
-/** In TDengine 3 the values are the ages at which rows leave each tier of disks, so they expire at the last. */
+/** In TDengine the values are the ages at which rows leave each tier of disks, so they expire at the largest. */
 function withoutTiers(keep: DbOptions['keep']): DbOptions['keep'] {
-  const [first, second, last] = keep;
-  return first <= second && second <= last ? [last, last, last] : keep;
+  const longest = Math.max(...keep);
+  return [longest, longest, longest];
 }
 
 /**

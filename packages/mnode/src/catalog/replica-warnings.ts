@@ -8,10 +8,8 @@ import { printName, type AlterDatabase, type CreateDatabase } from '@tdnode/sql'
 import { followsMnodes } from '../cluster/monitor-replicas.ts';
 import { maxReplicas } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
+import { SAFE_QUORUM, SAFE_REPLICA } from './db-options.ts';
 
-/** With these options, a database loses neither rows nor service with any one host. */
-export const SAFE_REPLICA = 3;
-export const SAFE_QUORUM = 2;
 /** A warning must fit in an HTTP header, also if its names are percent-encoded. */
 const NAMED_DATABASES_MAX = 8;
 

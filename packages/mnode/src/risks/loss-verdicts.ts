@@ -1,7 +1,7 @@
 /** Judges what a lost host, zone or disk, and a power cut, would cost a database now. Pure. */
 import { syncIntervalMs, syncsEachWrite, type DbOptions } from '@tdnode/common';
 import { printName } from '@tdnode/sql';
-import { SAFE_REPLICA } from '../catalog/replica-warnings.ts';
+import { SAFE_REPLICA } from '../catalog/db-options.ts';
 import type { ServingGroup } from '../cluster/serving-groups.ts';
 import type { Outage } from '../cluster/survival.ts';
 import { diskCosts, outageCosts, restartCosts, type GroupCost } from './group-costs.ts';

@@ -1,4 +1,11 @@
-import { errorMessageOf, isOverridable, type ParameterName } from '@tdnode/common';
+import {
+  UNSET,
+  VALUES_AFTER_UPGRADE,
+  errorMessageOf,
+  isOverridable,
+  type ParameterName,
+  type SettingValue,
+} from '@tdnode/common';
 import {
   Level,
   type SdbRecord,
@@ -11,15 +18,6 @@ import { defaultParameters } from '../cluster/parameters.ts';
 import { levelInForce } from '../sdb/state.ts';
 
 type KeeperContext = Pick<ClusterContext, 'sdb' | 'clock' | 'logger' | 'dnode' | 'settingsHost'>;
-
-/**
- * The values with which an upgraded cluster first stores these settings, because their defaults
- * would change behaviour that its existing clients may rely on.
- */
-const VALUES_AFTER_UPGRADE: ReadonlyMap<string, string> = new Map([
-  ['postgresResults', '0.3'],
-  ['autoSplit', '0'],
-]);
 
 /**
  * Keeps the cluster's settings on the mnode leader. A setting begins with the value of the leader's
@@ -42,7 +40,8 @@ export class SettingsKeeper {
   foundingRecords(): SdbRecord[] {
     const { sdb, dnode, settingsHost } = this.#context;
     if (settingsHost === undefined || levelInForce(sdb.state) < Level.clusterSettings) return [];
-    return [this.recordOf(settingsHost.file.map((setting) => fromFile(setting, dnode.id)))];
+    const file = settingsHost.file.map((setting) => this.#storable(setting));
+    return [this.recordOf(file.map((setting) => fromFile(setting, dnode.id)))];
   }
 
   /** Starts a leadership term. A single server applies its edited file here, before it serves. */
@@ -144,7 +143,8 @@ export class SettingsKeeper {
     const mnodes = [...sdb.state.mnodes.keys()];
     const byName = new Map(sdb.state.settings?.values.map((one) => [one.name, one]));
     const edits: StoredSetting[] = [];
-    for (const { name, value } of settingsHost?.file ?? []) {
+    for (const written of settingsHost?.file ?? []) {
+      const { name, value } = this.#storable(written);
       if (isOverridable(name)) continue;
       // The files that released versions read: all for the parameters that had to match, and
       // otherwise those beside an mnode.
@@ -157,16 +157,34 @@ export class SettingsKeeper {
         continue;
       }
       if (stored?.fileValue === value) continue;
+      // Until the level is raised, the stored default stays, so that all releases agree on it.
+      if (stored !== undefined && value !== written.value) continue;
       const kept = VALUES_AFTER_UPGRADE.get(name);
       if (stored === undefined && kept !== undefined) {
         edits.push({ name, value: kept, origin: 'upgrade', ...own });
         continue;
       }
       const isAgreed = deciders.every((id) => this.fileValue(id, name) === value);
-      if (stored === undefined || isAgreed) edits.push({ name, value, origin: 'taos.cfg', ...own });
+      if (stored !== undefined && !isAgreed) continue;
+      // An upgrade changes what a file without the line reports, which must not undo a choice.
+      const keepsChoice = value === UNSET && stored !== undefined && !isFromFile(stored);
+      edits.push(keepsChoice ? { ...stored, ...own } : { name, value, origin: 'taos.cfg', ...own });
     }
     return edits;
   }
+
+  /** Releases below `Level.unsetSettings` cannot read `UNSET`, so they get the value in effect. */
+  #storable(setting: SettingValue): SettingValue {
+    const { name, value } = setting;
+    if (value !== UNSET || levelInForce(this.#context.sdb.state) >= Level.unsetSettings)
+      return setting;
+    return { name, value: this.localValue(name as ParameterName)! };
+  }
+}
+
+/** Whether a setting has its value from a file that still decides it. */
+function isFromFile({ origin, value, fileValue }: StoredSetting): boolean {
+  return origin === 'taos.cfg' && value === fileValue;
 }
 
 /** A setting as the taos.cfg of a dnode has it. */

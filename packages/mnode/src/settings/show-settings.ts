@@ -1,5 +1,13 @@
-import { clusterSettingNames, isOverridable, parameters, type ParameterName } from '@tdnode/common';
+import {
+  UNSET,
+  clusterSettingNames,
+  isOverridable,
+  parameters,
+  type ParameterName,
+} from '@tdnode/common';
 import type { AdminResult } from '@tdnode/contracts';
+import { defaultReplication } from '../catalog/db-options.ts';
+import { maxReplicas } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
 import { rowsResult, text } from '../show/rows.ts';
 
@@ -26,12 +34,19 @@ export function showSettings(context: Context, only?: ParameterName): AdminResul
     const own = keeper.fileValue(context.dnode.id, name) ?? byDefault;
     const value = setting?.value ?? (isOverridable(name) ? keeper.localValue(name) : own) ?? own;
     const origin = setting?.origin ?? (value === own ? 'taos.cfg' : 'alter cluster');
-    const isDefault = origin === 'taos.cfg' && value === byDefault;
+    const isDefault = origin === 'taos.cfg' && (value === byDefault || value === UNSET);
     const differing = members.filter((id) => (keeper.fileValue(id, name) ?? value) !== value);
     const { unit = '' } = parameters[name];
-    return [name, value, unit, isDefault ? 'default' : origin, idList(differing), pending];
+    const shown = value === UNSET ? defaultInEffect(context, name) : value;
+    return [name, shown, unit, isDefault ? 'default' : origin, idList(differing), pending];
   });
   return rowsResult(columns, rows);
+}
+
+/** For `replica` and `quorum`, that is what `create database` would give now. */
+function defaultInEffect({ config, cluster }: Context, name: ParameterName): string {
+  if (name !== 'replica' && name !== 'quorum') return cluster.settings.localValue(name) ?? UNSET;
+  return String(defaultReplication({ config, dialect: 2 }, maxReplicas(cluster))[name]);
 }
 
 function idList(ids: readonly number[]): string {

@@ -24,8 +24,6 @@ export interface ClusterWatchOptions extends ClusterPollOptions {
   readonly logins: Pick<StatusLogins, 'user'>;
   readonly meter: StatementMeter;
   readonly version: string;
-  /** Whether this dnode accepts logins on more than loopback. */
-  readonly isOpenToNetwork: boolean;
   readonly health: () => DnodeHealth;
   /** 0 before this dnode has joined a cluster. */
   readonly dnodeId: () => number;
@@ -169,7 +167,6 @@ export class ClusterWatch {
       id,
       version: this.#options.version,
       release: releaseName,
-      isOpenToNetwork: this.#options.isOpenToNetwork,
       user: user.name,
       privilege: highestRight(user),
       trouble,

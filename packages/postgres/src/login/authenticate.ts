@@ -1,7 +1,8 @@
 import { ErrorCode, TaosError, tokenOwner, userOfLogin } from '@tdnode/common';
 import type { ScramChallenge } from '@tdnode/contracts';
-import { isLocalPeer, loginOf } from '@tdnode/rpc';
+import { DefaultPasswordError, isDefaultLogin, isLocalPeer, loginOf } from '@tdnode/rpc';
 import type { DataService } from '@tdnode/coordinator';
+import { provesDefaultPassword } from '@tdnode/mnode';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import type { LoginChannel } from './login-channel.ts';
 import { askForProof, sendSignature } from './scram.ts';
@@ -40,6 +41,8 @@ export async function authenticate(
       return await withClearText(channel, user, service);
     if (challenge !== undefined) return await withScram(channel, user, service, challenge);
   } catch (error) {
+    if (error instanceof DefaultPasswordError)
+      throw new PostgresError(SqlState.invalidAuthorizationSpecification, error.message);
     if (!(error instanceof TaosError && error.code === ErrorCode.RPC_AUTH_FAILURE)) throw error;
     const message = `password authentication failed for user "${user}"${isPrivate ? '' : ADVICE}`;
     throw new PostgresError(SqlState.invalidPassword, message, { cause: error });
@@ -65,6 +68,7 @@ async function withClearText(
     await service.authenticate(user, password, client);
   };
   await check();
+  if (isDefaultLogin(user, password)) await service.admitDefaultPassword(channel);
   const recheck: Login['recheck'] = () => (service.isKnown?.(user, password) ? undefined : check());
   return { user, password, recheck };
 }
@@ -78,6 +82,7 @@ async function withScram(
   const client = loginOf(channel);
   const proof = await askForProof(channel, user, challenge);
   let accepted = await service.authenticateScram(proof, client);
+  if (await provesDefaultPassword(proof, challenge)) await service.admitDefaultPassword(channel);
   sendSignature(channel, accepted.signature);
   const check = async (): Promise<void> => {
     accepted = await service.authenticateScram(proof, client);

@@ -33,7 +33,7 @@ type Parts = Pick<Core, 'config' | 'clock' | 'dnode' | 'monitor' | 'memory'>;
 /** Creates the console for this dnode. */
 export function newConsole(
   { config, clock, dnode, monitor, memory }: Parts,
-  { logins, isOpenToNetwork }: { readonly logins: StatusLogins; readonly isOpenToNetwork: boolean },
+  logins: StatusLogins,
 ): Console {
   const { version, timezone } = config;
   const watch = new ClusterWatch({
@@ -44,7 +44,6 @@ export function newConsole(
     featureLevel: dnode.features.current,
     health: () => dnode.health(),
     version,
-    isOpenToNetwork,
     timezone,
     dnodeId: () => dnode.dnodeId,
     memory: () => memory.report(),

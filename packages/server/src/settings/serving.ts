@@ -2,8 +2,8 @@
 import {
   REST_OFFSET,
   compatibilityOf,
+  defaultDialectOf,
   listenAddress,
-  parseSqlDialect,
   type Clock,
   type Config,
   type Logger,
@@ -40,8 +40,9 @@ export function coordinatorSettings(
     clock,
     logger,
     zone,
-    dialect: () => parseSqlDialect(String(current().sqlDialect)),
+    dialect: (isDriver) => defaultDialectOf(current(), isDriver),
     saysVarchar: () => compatibilityOf(current().compatibleWith).saysVarchar,
+    defaultPasswordFrom: () => current().defaultPasswordFrom,
     version: config.version,
     maxSqlLength: config.maxSQLLength,
     keepColumnName: config.keepColumnName === 1,
@@ -83,7 +84,6 @@ export function restSettings(
     tls: restTls(config, tls),
     maxSqlLength: config.maxSQLLength,
     recordSql: config.httpEnableRecordSql === 1,
-    takesDefaultPassword: config.restDefaultPassword === 1,
     maxConnections: Math.ceil(restConnections(config) / httpThreads),
   };
 }
@@ -108,7 +108,7 @@ export function restDefaults({
 
 function resultSettings(config: RequestConfig): ResultSettings {
   return {
-    rowLimit: config.restfulRowLimit,
+    rowLimit: config.restfulRowLimit || Infinity,
     driverRowLimit: config.restfulDriverRowLimit || Infinity,
     compatibility: compatibilityOf(config.compatibleWith),
     responseFormat: responseFormatOf(config),

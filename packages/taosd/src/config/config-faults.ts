@@ -45,7 +45,7 @@ async function checkBackups(config: Config, environment: NodeJS.ProcessEnv): Pro
 
 /** Assumes that the cluster has enough dnodes for `replica`. */
 function checkDatabaseDefaults(config: Config): void {
-  newOptions({ configured: mnodeConfig(config).dbDefaults, dialect: 2 }, [], config.replica);
+  newOptions({ config: mnodeConfig(config), dialect: 2 }, [], config.replica);
 }
 
 /** The default stands for a folder in dataDir. */

@@ -25,7 +25,7 @@ import { processPlatform } from '../platform/platform.ts';
 import type { ServiceState } from './service-manager.ts';
 import { notifyServiceManager } from './service-manager.ts';
 import { onLogSignals, onReloadSignal, onStopSignal } from './signals.ts';
-import { checkListenHost, isOpenToNetwork } from '../host/listen-checks.ts';
+import { checkListenHost } from '../host/listen-checks.ts';
 import { checkFolder, checkFqdn, warnOfLimits } from '../host/startup-checks.ts';
 import { welcomeLines } from '../config/unconfigured.ts';
 
@@ -93,7 +93,6 @@ export async function runDaemon(
       secondaryDirs: disks.secondary,
       isNewCluster,
       isFqdnLocal: warning === undefined,
-      isOpenToNetwork: await isOpenToNetwork(config),
     });
     server = await openServer(config, platform);
     logger.info('DND', 'TDengine is initialized successfully');

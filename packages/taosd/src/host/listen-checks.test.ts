@@ -1,6 +1,6 @@
 import { parseConfig, readHostDefaults } from '@tdnode/common';
 import { expect, test } from 'vitest';
-import { checkListenHost, isOpenToNetwork } from './listen-checks.ts';
+import { checkListenHost } from './listen-checks.ts';
 
 test.each(['', '0.0.0.0', 'localhost', '127.0.0.1'])(
   'localhost reaches listenHost %j',
@@ -26,18 +26,5 @@ test.each(['h1:6030', '[::1]:6030', '127.0.0.1,::1', '127.0.0.1 ::1', '*'])(
   (value) => {
     const { problems } = parseConfig(`listenHost ${value}`, 'taos.cfg', readHostDefaults());
     expect(problems).toMatchObject([{ level: 'error' }]);
-  },
-);
-
-test.each([
-  ['', '127.0.0.1', 6032, true],
-  ['0.0.0.0', '', 0, true],
-  ['localhost', '', 6032, false],
-  ['localhost', '0.0.0.0', 0, false],
-  ['localhost', '0.0.0.0', 6032, true],
-])(
-  'listenHost %j, PostgreSQL on %j port %i: open is %s',
-  async (listenHost, postgresHost, postgresPort, isOpen) => {
-    expect(await isOpenToNetwork({ listenHost, postgresHost, postgresPort })).toBe(isOpen);
   },
 );

@@ -24,18 +24,6 @@ export async function checkListenHost({
   return `listenHost ${listenHost} opens the ports on ${bound} only, but fqdn ${fqdn} resolves to ${dialled.join(', ')}: other dnodes and clients cannot reach this dnode by that name; change listenHost, or the address of that name`;
 }
 
-/** Whether a port that accepts passwords listens on more than loopback. Throws StartupError. */
-export async function isOpenToNetwork({
-  listenHost,
-  postgresHost,
-  postgresPort,
-}: Pick<Config, 'listenHost' | 'postgresHost' | 'postgresPort'>): Promise<boolean> {
-  const addresses = [await boundAddress('listenHost', listenHost)];
-  if (postgresPort !== 0 && postgresHost !== '')
-    addresses.push(await boundAddress('postgresHost', postgresHost));
-  return !addresses.every(isLoopback);
-}
-
 /** Opens a spare port on `host` to learn the address that the system chooses, in its usual spelling. */
 async function boundAddress(parameter: string, host: string): Promise<string> {
   if (host === '') return EVERY_ADDRESS;

@@ -110,6 +110,7 @@ const sql = new Coordinator({
   mnode,
   vnodes,
   featureLevel,
+  endPoints: () => dnode.endPoints,
   pool,
   merges,
   work,

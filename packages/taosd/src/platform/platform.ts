@@ -24,12 +24,11 @@ interface Findings extends Pick<Platform, 'fileParameters'> {
   readonly secondaryDirs: readonly string[];
   readonly isNewCluster: boolean;
   readonly isFqdnLocal: boolean;
-  readonly isOpenToNetwork: boolean;
 }
 
 /** The platform of a server that has this process to itself: real time, disks and threads. */
 export function processPlatform(config: Config, findings: Findings): Platform {
-  const { log, remotes, secondaryDirs, isNewCluster, isFqdnLocal, isOpenToNetwork } = findings;
+  const { log, remotes, secondaryDirs, isNewCluster, isFqdnLocal } = findings;
   const trimmer = new HeapTrimmer(systemClock, log);
   return {
     clock: systemClock,
@@ -37,7 +36,7 @@ export function processPlatform(config: Config, findings: Findings): Platform {
     remotes,
     fileParameters: findings.fileParameters,
     isNewCluster,
-    network: { isFqdnLocal, isOpenToNetwork, route: directRoute },
+    network: { isFqdnLocal, route: directRoute },
     resources: {
       cores: (memoryBytes) => systemResources().cores(memoryBytes),
       residentBytes,

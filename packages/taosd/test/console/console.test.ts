@@ -67,7 +67,6 @@ test('the page shows ten vnodes rebalancing from 10:0 to 5:5, and no row is lost
       .allInnerTexts()
       .then((all) => all.join(':'));
   await until(async () => (await counts()) === '10:0');
-  expect(await page.locator('.password-warning').innerText()).toContain('default password');
   const newcomer = await cluster.add();
   newcomer.launch();
   let isOver = false;

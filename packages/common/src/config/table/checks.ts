@@ -2,6 +2,7 @@
 import { splitEndPoint } from '../../names/end-point.ts';
 import { findZone } from '../../time/zone.ts';
 import { socketHost } from '../listen-host.ts';
+import { parseNetworks } from '../networks.ts';
 import type { Finding } from './row.ts';
 
 /** POSIX allows any letters before an offset, so that a misspelt zone would pass as one. */
@@ -29,6 +30,13 @@ export function checkEndPoint(endPoint: string): Finding | undefined {
     return undefined;
   const text = 'cannot be reached: expected one host or host:port, with a port from 1 to 65535';
   return { level: 'fault', text };
+}
+
+/** Accepts IP addresses and networks, separated by commas. */
+export function checkNetworks(list: string): Finding | undefined {
+  if (parseNetworks(list) !== undefined) return undefined;
+  const text = 'expected IP addresses or networks between commas, as in 192.168.0.0/16,10.1.2.3';
+  return { level: 'error', text };
 }
 
 /** Accepts a host name or an IP address. Whether it is this host's shows only at the start. */

@@ -153,9 +153,9 @@ export const clusterParameters = {
     '1: with balance 1, a large or busy database without the option vgroups is split, so that more dnodes and cores work on it. An upgraded cluster may start with 0.',
   ),
   newUserPrivilege: choice(
-    ['write', 'read', 'none'],
-    'server clusterWide strict',
-    'The privilege that `create user` gives unless it names one. With none, a new user may do nothing until its first grant.',
+    ['none', 'read', 'write'],
+    'server clusterWide strict adaptive',
+    'The privilege that `create user` gives unless it names one. With none, a new user may do nothing until its first grant. Default with `compatibleWith 2.1`: write.',
   ),
   repairDelay: int32(
     600,
@@ -324,8 +324,8 @@ export const clusterParameters = {
   ),
   replica: int32(
     ...dbOptionBounds('replica'),
-    'server show clusterWide strict',
-    'Replicas per vgroup, each on a different dnode. 3 tolerate the loss of any one. 2 tolerate the loss of the follower, or of either with an arbitrator. 1 is unavailable while its dnode is down. Default for `create database`.',
+    'server show clusterWide strict adaptive',
+    'Replicas per vgroup, each on a different dnode. 3 tolerate the loss of any one. 2 tolerate the loss of the follower, or of either with an arbitrator. 1 is unavailable while its dnode is down. Default for `create database`. Unless it is set, a cluster with three dnodes or more takes 3; with `compatibleWith 2.1` it stays 1.',
   ),
   partitions: int16(
     4,
@@ -336,12 +336,12 @@ export const clusterParameters = {
   ),
   quorum: int32(
     ...dbOptionBounds('quorum'),
-    'server show clusterWide',
-    'Replicas, including the leader, that must have a write before it is acknowledged. With 1 and several replicas, a failover can lose the most recent acknowledged writes. Default for `create database`, limited to its `replica`. In dialect 3, three replicas default to 2.',
+    'server show clusterWide adaptive',
+    'Replicas, including the leader, that must have a write before it is acknowledged. With 1 and several replicas, a failover can lose the most recent acknowledged writes. Default for `create database`, limited to its `replica`. Unless it is set, three replicas [get 2](database-options.md#the-quorum-follows-the-replicas).',
   ),
   update: int8(
     ...dbOptionBounds('update'),
-    'server show clusterWide strict',
-    'Handling of duplicate timestamps. 0: the first row stays. 1: the last row replaces it. 2: the rows are merged, and each column keeps its last non-NULL value. Default for `create database`.',
+    'server show clusterWide strict adaptive',
+    'Handling of duplicate timestamps. 0: the first row stays. 1: the last row replaces it. 2: the rows are merged, and each column keeps its last non-NULL value. Default for `create database` in dialect 2. Default with `compatibleWith 2.1`: 0.',
   ),
 } as const;

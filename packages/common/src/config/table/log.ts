@@ -1,6 +1,7 @@
 /** The parameters of logging and the build, followed by some that only TDnode has. */
 import { release } from '../../launch/release.ts';
-import { choice, float, int32, int8, text } from './row.ts';
+import { checkNetworks } from './checks.ts';
+import { checked, choice, float, int32, int8, text } from './row.ts';
 
 /**
  * Rows of the parameter table, in the order in which `taosd -C` prints them. row.ts explains the
@@ -174,12 +175,11 @@ export const logParameters = {
     'server',
     'With tlsCert and tlsKey, postgresPort offers TLS. allow: logins without it are accepted too. require: they are rejected.',
   ),
-  restDefaultPassword: int8(
-    1,
-    0,
-    1,
-    'server',
-    "0: REST rejects root from other hosts while root's password is taosdata. 1: it is accepted, as in TDengine 2.1.2.",
+  defaultPasswordFrom: checked(
+    checkNetworks,
+    512,
+    'server overridable strict',
+    "Networks and addresses from which root's [default password](../operate/security.md#the-default-password) is accepted, besides the cluster's own hosts. Separate them by commas, as in `192.168.0.0/16,10.1.2.3`.",
   ),
   electionTimeout: int32(
     1000,
