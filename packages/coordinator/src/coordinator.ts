@@ -101,8 +101,8 @@ export class Coordinator implements DataService {
       writes,
     };
     this.#logins = new Logins(options);
-    this.#statements = new StatementRunner(options, this.#parts);
     this.#binder = new StatementBinder(options, this.#parts.sessions, this.#parts.writes);
+    this.#statements = new StatementRunner(options, this.#parts, this.#binder);
   }
 
   isKnown(user: string, password: string): boolean {

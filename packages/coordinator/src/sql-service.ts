@@ -28,7 +28,7 @@ export interface RequestContext {
    */
   readonly parsing?: Account;
   readonly user: string;
-  /** Already verified by the caller. With `user`, it keys the database selected by `use`. */
+  /** Already verified by the caller. With `user` and `clientAddress`, it keys the database selected by `use`. */
   readonly password: string;
   /**
    * The database of `/rest/sql/{db}`. It applies only to this request and does not change what
@@ -58,12 +58,12 @@ export interface RequestContext {
   readonly clientAddress: string;
   /**
    * Set for a client of a connection-based protocol, which tracks its own current database. For
-   * other clients, the coordinator tracks it by user and password.
+   * other clients, the coordinator tracks it by login and address.
    */
   readonly connection?: SqlConnection;
   /**
    * Any object that identifies the request's socket. A `use` on the same socket takes precedence
-   * over one that the same login ran on another.
+   * over those that the same login and address ran on others.
    */
   readonly socket?: object | undefined;
   /** No earlier `use` applies, and none is remembered: a proxy shares the socket among its clients. */

@@ -35,6 +35,7 @@ export {
   tableUseKey,
   tablesOf,
 } from './access/tables-of.ts';
+export { unqualifiedTablesOf, unqualifiedTablesOfInsert } from './access/unqualified-tables.ts';
 export { filterText, sourcePaths, templateParts } from './parser/source.ts';
 export { printCreateSource } from './printer/source.ts';
 export { isCreateStored, parseStatement } from './parser/statement.ts';

@@ -51,10 +51,7 @@ export const sqlRequest = struct({
   db: maybe(name),
   /** If undefined, the server's. */
   timezone: maybe(zone),
-  /**
-   * Undefined for a standalone request, which shares the database of `use` with all others of the
-   * same user and password.
-   */
+  /** Undefined for a standalone request, which follows an earlier `use` on the same socket. */
   connection: maybe(connection),
   /** If omitted, the user's dialect, or else the server's. */
   dialect: trailing(dialectByte),

@@ -1,59 +1,63 @@
 import { expect, test } from 'vitest';
-import { CurrentDatabases } from './current-databases.ts';
+import { CurrentDatabases, type Chooser } from './current-databases.ts';
+
+const ROOT: Chooser = { user: 'root', password: 'taosdata', clientAddress: '10.0.0.1' };
 
 function clockAt(time: { ms: number }): { now(): number; monotonic(): number } {
   return { now: () => time.ms, monotonic: () => time.ms };
 }
 
-test('the selected database is kept per user and password', () => {
+test('the selected database is kept per user, password and address', () => {
   const memory = new CurrentDatabases(clockAt({ ms: 0 }));
-  void memory.set({ user: 'root', password: 'taosdata', db: 'power' });
-  expect(memory.get('root', 'taosdata')).toBe('power');
-  expect(memory.get('root', 'other')).toBeUndefined();
-  expect(memory.get('ro', 'ottaosdata')).toBeUndefined();
+  void memory.set({ ...ROOT, db: 'power' });
+  expect(memory.get(ROOT)).toEqual(['power']);
+  expect(memory.get({ ...ROOT, password: 'other' })).toEqual([]);
+  expect(memory.get({ ...ROOT, user: 'ro', password: 'ottaosdata' })).toEqual([]);
+  expect(memory.get({ ...ROOT, clientAddress: '10.0.0.2' })).toEqual([]);
 });
 
-test('a connection keeps its own choice, whatever others with the same user choose', () => {
+test('a connection keeps its own choice, and a new one has all of its address', () => {
   const memory = new CurrentDatabases(clockAt({ ms: 0 }));
   const [one, two, later] = [{}, {}, {}];
-  void memory.set({ user: 'root', password: 'taosdata', db: 'line1' }, one);
-  void memory.set({ user: 'root', password: 'taosdata', db: 'line2' }, two);
-  const db = (socket: object): unknown => memory.get('root', 'taosdata', socket);
-  expect([one, two, later].map(db)).toEqual(['line1', 'line2', 'line2']);
-  expect(memory.get('other', 'taosdata', one)).toBeUndefined(); // another user on the same connection
+  void memory.set({ ...ROOT, db: 'line2' });
+  void memory.set({ ...ROOT, db: 'line1' }, one);
+  void memory.set({ ...ROOT, db: 'line2' }, two);
+  const chosen = [one, two, later].map((socket) => memory.get(ROOT, socket));
+  expect(chosen).toEqual([['line1'], ['line2'], ['line2', 'line1']]);
+  expect(memory.get({ ...ROOT, user: 'other' }, one)).toEqual([]); // another user on the same connection
 });
 
-test('an entry expires after its idle time, which each use resets', () => {
+test('the choices of an address expire together, and any request of it delays that', () => {
   const time = { ms: 0 };
   const memory = new CurrentDatabases(clockAt(time), 100);
-  void memory.set({ user: 'u', password: 'p', db: 'd' });
+  const socket = {};
+  void memory.set({ ...ROOT, db: 'a' }, socket);
+  void memory.set({ ...ROOT, db: 'b' });
   time.ms = 90;
-  expect(memory.get('u', 'p')).toBe('d');
+  expect(memory.get(ROOT, socket)).toEqual(['a']);
   time.ms = 180;
-  expect(memory.get('u', 'p')).toBe('d');
+  expect(memory.get(ROOT)).toEqual(['b', 'a']);
   time.ms = 281;
-  expect(memory.get('u', 'p')).toBeUndefined();
+  expect(memory.get(ROOT)).toEqual([]);
 });
 
 test('the least recently used entry is evicted', () => {
   const memory = new CurrentDatabases(clockAt({ ms: 0 }), 100, 2);
-  void memory.set({ user: 'a', password: '', db: 'd' });
-  void memory.set({ user: 'b', password: '', db: 'd' });
-  memory.get('a', '');
-  void memory.set({ user: 'c', password: '', db: 'd' });
-  expect(['a', 'b', 'c'].map((user) => memory.get(user, ''))).toEqual(['d', undefined, 'd']);
+  void memory.set({ ...ROOT, user: 'a', db: 'd' });
+  void memory.set({ ...ROOT, user: 'b', db: 'd' });
+  memory.get({ ...ROOT, user: 'a' });
+  void memory.set({ ...ROOT, user: 'c', db: 'd' });
+  expect(['a', 'b', 'c'].map((user) => memory.get({ ...ROOT, user }))).toEqual([['d'], [], ['d']]);
 });
 
-test('a selection completes only when all threads have it', async () => {
-  const [here, there] = [0, 1].map(() => new CurrentDatabases(clockAt({ ms: 0 })));
+test('a selection completes only when all threads have it, and a new thread learns them all', async () => {
+  const [here, there, added] = [0, 1, 2].map(() => new CurrentDatabases(clockAt({ ms: 0 })));
   here!.share(async (choice) => {
     await Promise.resolve();
     there!.learn(choice);
   });
-  await here!.set({ user: 'root', password: 'taosdata', db: 'power' });
-  expect([here, there].map((memory) => memory!.get('root', 'taosdata'))).toEqual([
-    'power',
-    'power',
-  ]);
-  expect(there!.choices()).toEqual([{ user: 'root', password: 'taosdata', db: 'power' }]);
+  await here!.set({ ...ROOT, db: 'power' });
+  await here!.set({ ...ROOT, db: 'water' });
+  for (const choice of there!.choices()) added!.learn(choice);
+  for (const memory of [here, there, added]) expect(memory!.get(ROOT)).toEqual(['water', 'power']);
 });

@@ -10,6 +10,8 @@ export type ZonedSession = Session & { readonly zone: TimeZone };
 
 type SessionOptions = Pick<CoordinatorOptions, 'mnode' | 'clock' | 'zone' | 'dialect' | 'use'>;
 
+const NO_DATABASES: readonly string[] = [];
+
 /** Decides the database, dialect and time zone in which a request runs. */
 export class Sessions {
   readonly #options: SessionOptions;
@@ -22,16 +24,24 @@ export class Sessions {
 
   open(context: RequestContext, dialect: SqlDialect): ZonedSession {
     const zone = context.timezone === undefined ? this.#options.zone() : timeZone(context.timezone);
-    const { user, password, pathDb, connection, socket } = context;
-    const followsUse = connection === undefined && context.isStateless !== true;
     return {
-      user,
-      db: pathDb ?? (followsUse ? this.#currentDatabases.get(user, password, socket) : undefined),
+      user: context.user,
+      db: context.pathDb ?? this.chosenDatabases(context)[0],
       timezone: context.timezone ?? zone.name,
       zone,
       dialect,
       missingHistory: context.missingHistory,
     };
+  }
+
+  /**
+   * The databases that an earlier `use` may have selected for this request, the latest first. If
+   * there are several, its tables must pass `refuseAmbiguousTables`.
+   */
+  chosenDatabases(context: RequestContext): readonly string[] {
+    const { pathDb, connection, isStateless } = context;
+    const followsUse = pathDb === undefined && connection === undefined && isStateless !== true;
+    return followsUse ? this.#currentDatabases.get(context, context.socket) : NO_DATABASES;
   }
 
   async dialectOf({
@@ -46,9 +56,10 @@ export class Sessions {
   }
 
   /** Selects the database for the client's later requests. */
-  async use(db: string, { user, password, socket, isStateless }: RequestContext): Promise<void> {
+  async use(db: string, context: RequestContext): Promise<void> {
+    const { user, password, clientAddress, socket, isStateless } = context;
     if (isStateless === true) return;
-    await this.#currentDatabases.set({ user, password, db }, socket);
+    await this.#currentDatabases.set({ user, password, clientAddress, db }, socket);
   }
 
   /**

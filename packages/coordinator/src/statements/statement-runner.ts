@@ -9,11 +9,13 @@ import {
   yieldToEventLoop,
   type SqlDialect,
 } from '@tdnode/common';
-import type { Session } from '@tdnode/contracts';
+import type { Session, UserMeta } from '@tdnode/contracts';
 import {
   ParseCache,
   isInsertSelect,
   parseStatement,
+  unqualifiedTablesOf,
+  unqualifiedTablesOfInsert,
   type Bindings,
   type SelectStatement,
   type Statement,
@@ -30,7 +32,10 @@ import { mayRead } from '../access/rights.ts';
 import type { RequestContext, SqlResult } from '../sql-service.ts';
 import { statementKind } from './statement-kind.ts';
 import type { CoordinatorOptions } from '../coordinator-options.ts';
-import { clientOf, contextWith } from '../sessions/sessions.ts';
+import { refuseAmbiguousTables } from '../sessions/ambiguous-use.ts';
+import { clientOf, contextWith, type ZonedSession } from '../sessions/sessions.ts';
+import type { Inserted } from '../write/inserted.ts';
+import type { StatementBinder } from './statement-binder.ts';
 import { Dispatcher, type StatementParts } from './dispatcher.ts';
 
 const decoder = new TextDecoder();
@@ -40,9 +45,11 @@ export class StatementRunner {
   readonly #options: CoordinatorOptions;
   readonly #parts: StatementParts;
   readonly #dispatcher: Dispatcher;
+  readonly #binder: StatementBinder;
   readonly #parseCache = new ParseCache();
 
-  constructor(options: CoordinatorOptions, parts: StatementParts) {
+  constructor(options: CoordinatorOptions, parts: StatementParts, binder: StatementBinder) {
+    this.#binder = binder;
     this.#options = options;
     this.#parts = parts;
     this.#dispatcher = new Dispatcher(options, parts);
@@ -75,6 +82,8 @@ export class StatementRunner {
     );
     const text = `subscribe ${'topic' in source ? `topic ${source.topic}` : source.sql}`;
     const what = 'topic' in source ? source : { select: this.#parseSelect(source.sql, session) };
+    if ('select' in what)
+      await this.#refuseAmbiguous(unqualifiedTablesOf(what.select), context);
     const query = queries.begin(text, context, false);
     try {
       const owner = { account: query.account, onClose: () => query.end() };
@@ -125,7 +134,9 @@ export class StatementRunner {
       const user = mnode.peekUser?.(context.user) ?? (await mnode.user(context.user));
       dialect = context.dialect ?? sessions.dialectOfUser(user);
       const session = sessions.open(context, dialect);
-      const result = await writes.insert(sql, session, user);
+      const result = await (sessions.chosenDatabases(context).length > 1
+        ? this.#insertUnlessAmbiguous(sql, session, user, context)
+        : writes.insert(sql, session, user));
       work.writes.add(context.user, result.rows, 0);
       return observed.reportResult(result);
     } catch (error) {
@@ -134,6 +145,30 @@ export class StatementRunner {
       if (dialect === undefined) throw error;
       throw await this.#withHints(error, { sql, context }, dialect);
     }
+  }
+
+  /** Listing an insert's tables is slower than running it, so it is first tried without a database. */
+  async #insertUnlessAmbiguous(
+    sql: Uint8Array,
+    session: ZonedSession,
+    user: UserMeta,
+    context: RequestContext,
+  ): Promise<Inserted> {
+    const { writes } = this.#parts;
+    try {
+      return await writes.insert(sql, { ...session, db: undefined }, user);
+    } catch (error) {
+      // The parser reports an unqualified name before any row is stored.
+      if (codeOf(error) !== ErrorCode.TSC_DB_NOT_SELECTED) throw error;
+    }
+    await this.#refuseAmbiguous(unqualifiedTablesOfInsert(decoder.decode(sql)), context);
+    return writes.insert(sql, session, user);
+  }
+
+  async #refuseAmbiguous(tables: readonly string[], context: RequestContext): Promise<void> {
+    const chosen = this.#parts.sessions.chosenDatabases(context);
+    if (chosen.length <= 1) return;
+    await refuseAmbiguousTables(tables, chosen, await this.#binder.catalogFor(context.user));
   }
 
   async #parseAndExecute(
@@ -160,6 +195,8 @@ export class StatementRunner {
       threadWatch.begin(text, clock.monotonic());
       const statement = parsed ?? this.#parseCache.parse(text, { dialect, bindings });
       if (isLarge) await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
+      if (sessions.chosenDatabases(context).length > 1)
+        await this.#refuseAmbiguous(unqualifiedTablesOf(statement), context);
       const executed = await (statement.kind === 'select' && mayRead(user, statement, session.db)
         ? queries.execute(statement, text, session, context)
         : this.#dispatcher.execute(statement, text, session, context));
