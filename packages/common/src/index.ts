@@ -195,6 +195,7 @@ export {
 export {
   CHANGE_HEADER,
   DIALECT_HEADER,
+  DRIVER_HEADER,
   WARNING_HEADER,
   joinWarnings,
   warningHeaderOf,

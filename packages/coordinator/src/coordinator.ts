@@ -37,7 +37,12 @@ import type { Describable } from './select/described-select.ts';
 import type { SupertableRead } from './select/read-supertables.ts';
 import { RunningWork } from './sessions/running-work.ts';
 import type { SelectEnvironment } from './select/select.ts';
-import type { GeneratedSqlContext, RequestContext, SqlResult } from './sql-service.ts';
+import type {
+  DialectRequest,
+  GeneratedSqlContext,
+  RequestContext,
+  SqlResult,
+} from './sql-service.ts';
 import { listViews } from './views/list-views.ts';
 import { TableAccess, type TableCaller } from './tables/table-access.ts';
 import { noteUnlisted } from './undo/unlisted.ts';
@@ -212,7 +217,7 @@ export class Coordinator implements DataService {
     return this.#parts.queries.readSupertables(read, context);
   }
 
-  dialectOf(context: Pick<RequestContext, 'user' | 'dialect'>): Promise<SqlDialect> {
+  dialectOf(context: DialectRequest): Promise<SqlDialect> {
     return this.#parts.sessions.dialectOf(context);
   }
 

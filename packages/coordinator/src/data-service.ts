@@ -23,7 +23,13 @@ import type {
 import type { SubscriptionStart } from './feed/subscription.ts';
 import type { Describable } from './select/described-select.ts';
 import type { SupertableRead } from './select/read-supertables.ts';
-import type { GeneratedSqlContext, RequestContext, SqlResult, SqlService } from './sql-service.ts';
+import type {
+  DialectRequest,
+  GeneratedSqlContext,
+  RequestContext,
+  SqlResult,
+  SqlService,
+} from './sql-service.ts';
 import type { TableAccess, TableCaller } from './tables/table-access.ts';
 import type { PointOptions } from './write/points/point-catalog.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
@@ -102,7 +108,7 @@ export interface DataService extends SqlService {
     client: Pick<RequestContext, 'user' | 'clientAddress'>,
   ): Promise<Consumer>;
   /** The dialect that a client's statement runs in: the request's, or else the user's, or else the server's. */
-  dialectOf(context: Pick<RequestContext, 'user' | 'dialect'>): Promise<SqlDialect>;
+  dialectOf(context: DialectRequest): Promise<SqlDialect>;
   /** Lists a new connection, and returns the server's version and time zone. */
   greet(caller: SqlCaller): SqlWelcome;
   /** The databases and tables that a user may see. */

@@ -39,6 +39,8 @@ export interface RequestContext {
   readonly timezone?: string | undefined;
   /** If undefined, the user's dialect applies, or else the server's. Generated SQL must set it. */
   readonly dialect: SqlDialect | undefined;
+  /** The client cannot be an application for TDengine 2.1, so the server's dialect for drivers applies. */
+  readonly isDriver?: boolean;
   /** The client wrote another language, so an error does not suggest a dialect. */
   readonly isTranslated?: boolean;
   /**
@@ -71,6 +73,9 @@ export interface RequestContext {
   /** The TDengine release whose response format the client reads, if any; see `result-layouts.ts`. */
   readonly responseFormat?: 2 | 3 | undefined;
 }
+
+/** What decides the dialect of a request. */
+export type DialectRequest = Pick<RequestContext, 'user' | 'dialect' | 'isDriver'>;
 
 /**
  * The context of generated SQL, whose results must not depend on the user's or the server's

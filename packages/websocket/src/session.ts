@@ -56,7 +56,7 @@ const TIMEZONE_OPTION = 1;
 interface Login extends Credentials {
   db: string | undefined;
   timezone: string | undefined;
-  /** From the URL; undefined: the user's, or else the server's. */
+  /** From the URL; undefined: the user's, or else the server's for drivers. */
   readonly dialect: SqlDialect | undefined;
   readonly timeoutSeconds: number | undefined;
   readonly missingHistory: MissingHistory | undefined;
@@ -84,7 +84,7 @@ export class TaosSession implements WebSocketListener {
       data: services.data,
       account: () => this.#requireAccount(),
       login: () => this.#requireLogin(),
-      dialect: () => services.data.dialectOf(this.#requireLogin()),
+      dialect: () => services.data.dialectOf({ ...this.#requireLogin(), isDriver: true }),
       query: (sql, values) => this.#query(Buffer.from(sql), values),
       free: (id) => this.#results.free(id),
     });
@@ -264,6 +264,7 @@ export class TaosSession implements WebSocketListener {
         password: login.password,
         pathDb: login.db,
         dialect: login.dialect,
+        isDriver: true,
         timeoutSeconds: login.timeoutSeconds,
         missingHistory: login.missingHistory,
         ...(timezone === undefined ? {} : { timezone }),

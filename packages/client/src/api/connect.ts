@@ -35,7 +35,11 @@ export async function connect(
 ): Promise<Connection> {
   // Writers parse times in the client, while the server parses those in statements. Both must use
   // the same zone, even if the server's zone changes later.
-  const client = new SqlClient({ ...clientOptionsOf(url, options), keepsZone: true });
+  const client = new SqlClient({
+    ...clientOptionsOf(url, options),
+    keepsZone: true,
+    isDriver: true,
+  });
   try {
     const welcome = await client.connect();
     return new ClientConnection(client, options, options.timezone ?? welcome.timezone);

@@ -27,7 +27,7 @@ export interface ConnectOptions {
   readonly database?: string | undefined;
   /** The zone of calendar windows, and of times without one. Default: the server's when it connects. */
   readonly timezone?: string | undefined;
-  /** The SQL dialect. Default: the user's, or else the server's. */
+  /** The SQL dialect. Default: the user's, or else the server's for drivers, normally 3. */
   readonly dialect?: 2 | 3 | 3.3 | undefined;
   /** For `https:`, the certificates to trust, as PEM. Default: those that Node.js trusts. */
   readonly ca?: string | Uint8Array | undefined;

@@ -1,6 +1,6 @@
 /** Single HTTP requests of a user to a dnode. Whatever goes wrong with one becomes a TaosError. */
 import { decode } from '@tdnode/codec';
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { DRIVER_HEADER, ErrorCode, TaosError } from '@tdnode/common';
 import { NetworkError, errorOf, failureShape } from '@tdnode/contracts';
 import { Connections, networkFailure, type ClientTls, type TlsAdvice } from '@tdnode/rpc';
 import { SilenceWatch } from './silence-watch.ts';
@@ -13,6 +13,8 @@ export interface TransportOptions {
   readonly tls?: ClientTls | undefined;
   /** For a client that is not configured by taos.cfg. */
   readonly tlsAdvice?: TlsAdvice;
+  /** Asks for the server's dialect for drivers, instead of that for the shell. Older dnodes have only one. */
+  readonly isDriver?: boolean;
   /** See `SilenceWatch`. By default, a request waits for as long as its socket is open. */
   readonly silenceTimeoutMs?: number;
 }
@@ -67,6 +69,7 @@ export class Transport {
       authorization: `Basic ${login}`,
       'content-type': BINARY_TYPE,
       'x-taos-stateless': '1',
+      ...(options.isDriver === true && { [DRIVER_HEADER]: '1' }),
     };
   }
 

@@ -27,3 +27,6 @@ export const CHANGE_HEADER = 'x-taos-change';
 
 /** The HTTP response header with the dialect of the user's requests that choose none. */
 export const DIALECT_HEADER = 'x-taos-dialect';
+
+/** The HTTP request header by which `connect()` asks for the default dialect of drivers. Its value is 1. */
+export const DRIVER_HEADER = 'x-taos-driver';

@@ -1,7 +1,7 @@
 import { timeZone, type SqlDialect, type TimeZone } from '@tdnode/common';
 import type { Session, SqlCaller, UserMeta } from '@tdnode/contracts';
 import type { Client } from './running-work.ts';
-import type { RequestContext } from '../sql-service.ts';
+import type { DialectRequest, RequestContext } from '../sql-service.ts';
 import { CurrentDatabases } from './current-databases.ts';
 import type { CoordinatorOptions } from '../coordinator-options.ts';
 
@@ -44,15 +44,14 @@ export class Sessions {
     return followsUse ? this.#currentDatabases.get(context, context.socket) : NO_DATABASES;
   }
 
-  async dialectOf({
-    user,
-    dialect,
-  }: Pick<RequestContext, 'user' | 'dialect'>): Promise<SqlDialect> {
-    return dialect ?? this.dialectOfUser(await this.#options.mnode.user(user));
+  async dialectOf(request: DialectRequest): Promise<SqlDialect> {
+    const { user, dialect } = request;
+    return dialect ?? this.defaultDialect(await this.#options.mnode.user(user), request);
   }
 
-  dialectOfUser({ dialect }: UserMeta): SqlDialect {
-    return dialect ?? this.#options.dialect(false);
+  /** The dialect of a request that names none. */
+  defaultDialect({ dialect }: UserMeta, { isDriver = false }: DialectRequest): SqlDialect {
+    return dialect ?? this.#options.dialect(isDriver);
   }
 
   /** Selects the database for the client's later requests. */

@@ -82,8 +82,7 @@ export class StatementRunner {
     );
     const text = `subscribe ${'topic' in source ? `topic ${source.topic}` : source.sql}`;
     const what = 'topic' in source ? source : { select: this.#parseSelect(source.sql, session) };
-    if ('select' in what)
-      await this.#refuseAmbiguous(unqualifiedTablesOf(what.select), context);
+    if ('select' in what) await this.#refuseAmbiguous(unqualifiedTablesOf(what.select), context);
     const query = queries.begin(text, context, false);
     try {
       const owner = { account: query.account, onClose: () => query.end() };
@@ -132,7 +131,7 @@ export class StatementRunner {
       if (context.connection !== undefined) work.recordActivity(clientOf(context));
       const { mnode } = this.#options;
       const user = mnode.peekUser?.(context.user) ?? (await mnode.user(context.user));
-      dialect = context.dialect ?? sessions.dialectOfUser(user);
+      dialect = context.dialect ?? sessions.defaultDialect(user, context);
       const session = sessions.open(context, dialect);
       const result = await (sessions.chosenDatabases(context).length > 1
         ? this.#insertUnlessAmbiguous(sql, session, user, context)
@@ -189,7 +188,9 @@ export class StatementRunner {
         await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
       }
       const user = mnode.peekUser?.(context.user);
-      dialect = context.dialect ?? sessions.dialectOfUser(user ?? (await mnode.user(context.user)));
+      dialect =
+        context.dialect ??
+        sessions.defaultDialect(user ?? (await mnode.user(context.user)), context);
       const session = sessions.open(context, dialect);
       const text = decoder.decode(sql);
       threadWatch.begin(text, clock.monotonic());

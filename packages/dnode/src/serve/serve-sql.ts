@@ -4,6 +4,7 @@ import {
   CHANGE_HEADER,
   DIALECT_HEADER,
   DISCARDED_HEADER,
+  DRIVER_HEADER,
   ErrorCode,
   MISSING_HISTORY_HEADER,
   TaosError,
@@ -73,6 +74,7 @@ export interface SqlBackend extends Intake {
       readonly pathDb: string | undefined;
       readonly timezone?: string;
       readonly dialect: SqlDialect | undefined;
+      readonly isDriver: boolean;
       readonly missingHistory: MissingHistory | undefined;
       readonly signal: AbortSignal | undefined;
     },
@@ -87,7 +89,11 @@ export interface SqlBackend extends Intake {
   /** Rejects if this client may not use root's default password. */
   admitDefaultPassword(source: LoginSource): Promise<void> | undefined;
   /** The user's dialect, or else the server's. */
-  dialectOf(request: { readonly user: string; readonly dialect: undefined }): Promise<SqlDialect>;
+  dialectOf(request: {
+    readonly user: string;
+    readonly dialect: undefined;
+    readonly isDriver: boolean;
+  }): Promise<SqlDialect>;
   /** Lists the caller in `show connections`. */
   greet(caller: SqlCaller): SqlWelcome;
   /** Called when the caller closes its connection. */
@@ -168,6 +174,7 @@ async function serveSql(
         password,
         pathDb: db,
         dialect,
+        isDriver: isFromDriver(request),
         missingHistory: typeof chosen === 'string' ? parseMissingHistory(chosen) : undefined,
         ...(timezone === undefined ? {} : { timezone }),
         signal: gone.signal,
@@ -291,7 +298,8 @@ async function serveHello({ request, response, service, logIn, withBody }: SqlCa
   const welcome = service.greet(caller);
   if (isLeaving) service.leave(caller);
   const answer = encode(sqlWelcome, welcome);
-  const dialect = dialectName(await service.dialectOf({ user, dialect: undefined }));
+  const isDriver = isFromDriver(request);
+  const dialect = dialectName(await service.dialectOf({ user, dialect: undefined, isDriver }));
   response.writeHead(200, {
     ...BINARY,
     [DIALECT_HEADER]: dialect,
@@ -314,6 +322,10 @@ function callerOf(
 ): SqlCaller {
   const clientAddress = addressOf(request);
   return { user, clientAddress, ...(connection === undefined ? {} : { connection }) };
+}
+
+function isFromDriver({ headers }: IncomingMessage): boolean {
+  return headers[DRIVER_HEADER] === '1';
 }
 
 function credentials(request: IncomingMessage): Login {

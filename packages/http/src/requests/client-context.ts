@@ -1,5 +1,6 @@
-import type { ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
+  DRIVER_HEADER,
   StopController,
   type MissingHistory,
   type SqlDialect,
@@ -8,6 +9,7 @@ import {
 } from '@tdnode/common';
 import { hostOf, type Login } from '@tdnode/rpc';
 import type { RequestContext } from '@tdnode/coordinator';
+import { isTdengine3Driver } from '../responses/response-format.ts';
 import { missingHistoryOf, timeoutOf } from './sql-parameters.ts';
 
 /** Settings that affect how a request's statements are interpreted. */
@@ -22,6 +24,11 @@ export interface StatementSettings<Dialect extends SqlDialect | undefined> {
   readonly responseFormat?: RequestContext['responseFormat'];
 }
 
+/** See `RequestContext.isDriver`. */
+export function isFromDriver(request: IncomingMessage): boolean {
+  return request.headers[DRIVER_HEADER] === '1' || isTdengine3Driver(request);
+}
+
 /**
  * The context of one HTTP request. The abort signal and the peer address are costly, so they are
  * computed on demand.
@@ -34,6 +41,7 @@ export class ClientContext<Dialect extends SqlDialect | undefined> implements Re
   readonly timezone: string | undefined;
   readonly missingHistory: MissingHistory | undefined;
   readonly isStateless: boolean;
+  readonly isDriver: boolean;
   readonly responseFormat: RequestContext['responseFormat'];
   readonly #response: ServerResponse;
   #stop: StopController | undefined;
@@ -50,6 +58,7 @@ export class ClientContext<Dialect extends SqlDialect | undefined> implements Re
     this.timezone = zone?.name;
     this.missingHistory = missingHistoryOf(response.req.url);
     this.isStateless = response.req.headers['x-taos-stateless'] === '1';
+    this.isDriver = isFromDriver(response.req);
     this.responseFormat = responseFormat;
     this.#response = response;
   }

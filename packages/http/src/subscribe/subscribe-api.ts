@@ -8,6 +8,7 @@ import { corsHeaders } from '../responses/responses.ts';
 import { argumentsOf, withSubpaths } from '../requests/request-url.ts';
 import { STALL_TIMEOUT_MS, type RestApiOptions } from '../routes/rest-api.ts';
 import { timesOf } from '../results/negotiation.ts';
+import { isFromDriver } from '../requests/client-context.ts';
 import { sqlParametersOf } from '../requests/sql-parameters.ts';
 import { LiveStream } from './live-stream.ts';
 import { StreamMessages } from './messages.ts';
@@ -53,7 +54,8 @@ export class SubscribeApi {
     const { dialect: chosen, zone } = sqlParametersOf(request.url);
     const [db] = argumentsOf(request.path, 1);
     const stream = this.#admit(request, reply);
-    const dialect = await feed.dialectOf({ user: request.user, dialect: chosen });
+    const isDriver = isFromDriver(request.raw);
+    const dialect = await feed.dialectOf({ user: request.user, dialect: chosen, isDriver });
     const messages = new StreamMessages(
       request.headers.accept,
       timesOf({ dialect }, { form, zone, serverZone: serverZone() }),
