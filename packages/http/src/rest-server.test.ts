@@ -163,6 +163,27 @@ test('rows beyond the limit are dropped and the response is marked as truncated'
   expect([whole.data.at(-1), whole.rows, whole.truncated]).toEqual([[99_999], 100_000, undefined]);
 });
 
+test('a request can lower the row limit, but not raise it', async () => {
+  const ask = async (sql: string, limit: string) => {
+    const { body } = await sendRequest(sql, { path: `/rest/sql?row_limit=${limit}` });
+    return JSON.parse(body.toString());
+  };
+  expect(await ask('rows 5', '3')).toMatchObject({ rows: 3, truncated: true });
+  expect(await ask('rows 3', '3')).not.toHaveProperty('truncated');
+  expect(await ask('rows 100001', '200000')).toMatchObject({ rows: 100_000, truncated: true });
+  expect(await ask('rows 5', '0')).toMatchObject({ code: 512 });
+});
+
+test('the queries of a Grafana panel share a limit of memory', async () => {
+  const ask = async (count: number) => {
+    const queries = Array.from({ length: count }, () => ({ refId: 'A', sql: 'rows 100000' }));
+    const { body } = await sendRequest(JSON.stringify(queries), { path: '/grafana/query' });
+    return JSON.parse(body.toString());
+  };
+  expect(await ask(2)).toHaveLength(2);
+  expect(await ask(20)).toMatchObject({ code: 512, desc: expect.stringContaining('64 MiB') });
+});
+
 test('a batch that owns its memory is freed once it is written', async () => {
   expect(ownBatch.memory!.length).toBeGreaterThan(8000);
   const { data } = JSON.parse((await sendRequest('own memory')).body.toString());

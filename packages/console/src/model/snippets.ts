@@ -21,8 +21,6 @@ def sql(text):
     user = base64.b64encode(b'${user}:…').decode()
     request = urllib.request.Request('${origin}/rest/sql', text.encode(), {'Authorization': 'Basic ' + user})
     answer = json.load(urllib.request.urlopen(request))
-    if answer.get('truncated'):
-        raise RuntimeError('the result has more rows than restfulRowLimit')
     return answer['data']
 
 print(sql('show databases'))`,

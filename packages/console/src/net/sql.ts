@@ -29,7 +29,7 @@ export type StatementResult =
       readonly table: Table;
       readonly elapsedMs: number;
       /**
-       * Which side truncated the result: the server at `restfulRowLimit`, or this page at
+       * Which side truncated the result: the server at its or the request's row limit, or this page at
        * `MAX_RESULT_BYTES`.
        */
       readonly truncatedBy: 'server' | 'page' | undefined;
@@ -51,6 +51,8 @@ export interface RunOptions {
   /** The database of unqualified names. */
   readonly db?: string | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** The most rows that the server should send. Default: all, up to `MAX_RESULT_BYTES`. */
+  readonly rowLimit?: number | undefined;
   /** Called with the number of rows received so far. */
   readonly onRows?: ((rows: number) => void) | undefined;
 }
@@ -58,7 +60,7 @@ export interface RunOptions {
 /** Memory limit for one result. */
 const MAX_RESULT_BYTES = 100_000_000;
 
-interface PostOptions extends Pick<RunOptions, 'db' | 'dialect' | 'signal'> {
+interface PostOptions extends Pick<RunOptions, 'db' | 'dialect' | 'signal' | 'rowLimit'> {
   readonly accept: string;
   readonly onHeaders?: (headers: Headers) => void;
 }
@@ -67,11 +69,12 @@ interface PostOptions extends Pick<RunOptions, 'db' | 'dialect' | 'signal'> {
 export async function postForBytes(
   session: Session,
   sql: string,
-  { db = session.db, dialect, signal, accept, onHeaders }: PostOptions,
+  { db = session.db, dialect, signal, rowLimit, accept, onHeaders }: PostOptions,
 ): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
   const path = db === undefined ? '/rest/sqlutc' : `/rest/sqlutc/${encodeURIComponent(db)}`;
   const query = new URLSearchParams({ tz: session.zone.name, response_format: '2' });
   if (dialect !== undefined) query.set('dialect', String(dialect));
+  if (rowLimit !== undefined) query.set('row_limit', String(rowLimit));
   const response = await fetch(`${path}?${query}`, {
     method: 'POST',
     headers: {
@@ -101,7 +104,7 @@ export async function postSql(
 export async function runSql(
   session: Session,
   sql: string,
-  { db, dialect, signal, onRows }: RunOptions,
+  { db, dialect, signal, rowLimit, onRows }: RunOptions,
 ): Promise<StatementResult> {
   const started = performance.now();
   const limitAbort = new AbortController();
@@ -119,6 +122,7 @@ export async function runSql(
     db,
     dialect,
     signal: either,
+    rowLimit,
     accept: '*/*',
     onHeaders,
   });

@@ -276,7 +276,7 @@ export const en = {
     currentDb: (db: string) => `Database: ${db}`,
     cut: {
       server: (rows: string) =>
-        `The server truncates results after ${rows} rows (restfulRowLimit in taos.cfg).`,
+        `Only the first ${rows} rows are shown. CSV and Parquet download all.`,
       page: (rows: string) =>
         `The result is truncated; this page keeps the first ${rows} rows (100 MB).`,
     },

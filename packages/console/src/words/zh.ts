@@ -246,7 +246,7 @@ export const zh: Words = {
     notRun: '未执行',
     currentDb: (db) => `数据库：${db}`,
     cut: {
-      server: (rows) => `服务器在 ${rows} 行后截断结果（taos.cfg 中的 restfulRowLimit）。`,
+      server: (rows) => `只显示前 ${rows} 行。CSV 和 Parquet 可下载全部数据。`,
       page: (rows) => `还有更多数据；本页只保留前 ${rows} 行（100 MB）。`,
     },
   },

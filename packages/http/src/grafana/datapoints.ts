@@ -24,6 +24,9 @@ export interface PanelQuery {
 
 /** Sent as the time when the result has no timestamp column. */
 const NO_TIME = '"-"';
+/** About what the heap needs for a point and a series, besides their text. */
+const POINT_BYTES = 40;
+const SERIES_BYTES = 200;
 const ticksPerMs: { readonly [P in Precision]: number } = { ms: 1, us: 1e3, ns: 1e6 };
 const scratch = new Uint8Array(MAX_NUMBER_BYTES);
 
@@ -39,6 +42,8 @@ export class Datapoints {
   readonly #value: number;
   readonly #targets: { readonly label: string; readonly points: string[] }[] = [];
   rows = 0;
+  /** An estimate of the memory that the rows and their text take. */
+  bytes = 0;
 
   constructor(query: PanelQuery, columns: readonly SqlResultColumn[], precision: Precision) {
     this.#query = query;
@@ -49,14 +54,21 @@ export class Datapoints {
 
   add({ columns: vectors }: Batch, rows: number): void {
     const value = this.#value;
+    const { refId, alias } = this.#query;
     for (let row = 0; row < rows; row++) {
       const cells = vectors.map((vector) => vectorValue(vector, row));
       const label = this.#labelOf(cells);
       let target = this.#targets.at(-1);
-      if (target?.label !== label) this.#targets.push((target = { label, points: [] }));
+      if (target?.label !== label) {
+        target = { label, points: [] };
+        this.#targets.push(target);
+        this.bytes += SERIES_BYTES + refId.length + (alias || refId).length + label.length;
+      }
       const time = value === 0 ? NO_TIME : this.#timeText(cells[0]!);
       const shown = value < cells.length ? cellText(this.#columns[value]!, cells[value]!) : 'null';
-      target.points.push(`[${shown},${time}]`);
+      const point = `[${shown},${time}]`;
+      target.points.push(point);
+      this.bytes += POINT_BYTES + point.length;
     }
     this.rows += rows;
   }

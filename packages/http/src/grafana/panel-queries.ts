@@ -8,6 +8,8 @@ import { refuseSubscribe } from '../requests/refuse-subscribe.ts';
 import { Datapoints, type PanelQuery } from './datapoints.ts';
 
 const MAX_QUERIES = 100;
+/** The response is built in memory. This holds about a million points, for all queries together. */
+const MAX_PANEL_MIB = 64;
 
 /** The response to the plugin's connection test. */
 export const HEARTBEAT = '{"message":"Grafana server receive a quest from you!"}';
@@ -42,9 +44,12 @@ export async function runPanelQueries(
 ): Promise<string> {
   for (const { sql } of queries) refuseSubscribe(Buffer.from(sql));
   const lines: string[] = [];
+  let bytes = MAX_PANEL_MIB * 2 ** 20;
   for (const query of queries) {
-    const line = await runPanelQuery(query, service, context, rowLimit);
-    if (line !== '') lines.push(line);
+    const points = await runPanelQuery(query, service, context, { rows: rowLimit, bytes });
+    if (points === undefined || points.rows === 0) continue;
+    bytes -= points.bytes;
+    lines.push(points.text());
   }
   return `[${lines.join(',')}]`;
 }
@@ -53,21 +58,26 @@ async function runPanelQuery(
   query: PanelQuery,
   service: SqlService,
   context: RequestContext,
-  rowLimit: number,
-): Promise<string> {
+  limit: { readonly rows: number; readonly bytes: number },
+): Promise<Datapoints | undefined> {
   const result = await service.execute(Buffer.from(query.sql), context).catch(noResult);
-  if (result?.kind !== 'rows') return '';
+  if (result?.kind !== 'rows') return undefined;
   const points = new Datapoints(query, result.columns, result.precision);
   for await (const batch of result.batches) {
     // The response cannot mark a result as truncated, so fail instead of silently omitting series.
-    if (points.rows + batch.rows > rowLimit)
+    if (points.rows + batch.rows > limit.rows)
       throw invalidOperation(
-        `the result has more than ${rowLimit} rows`,
+        `the result has more than ${limit.rows} rows`,
         `query ${query.refId}: use longer intervals, or raise restfulRowLimit`,
       );
     points.add(batch, batch.rows);
+    if (points.bytes > limit.bytes)
+      throw invalidOperation(
+        `the panel's results take more than ${MAX_PANEL_MIB} MiB`,
+        `query ${query.refId}: use longer intervals, or fewer series`,
+      );
   }
-  return points.text();
+  return points;
 }
 
 function noResult(error: unknown): undefined {

@@ -85,6 +85,16 @@ export function missingHistoryOf(url = ''): MissingHistory | undefined {
   return text === null ? undefined : parseMissingHistory(text);
 }
 
+/** The value of `row_limit`, the most rows that the client wants in JSON. Throws 512. */
+export function rowLimitOf(url = ''): number {
+  // Few URLs have the parameter, so avoid parsing the query.
+  if (!url.includes('row_limit')) return Infinity;
+  const text = new URLSearchParams(url.slice(url.indexOf('?'))).get('row_limit');
+  if (text === null) return Infinity;
+  if (/^[1-9]\d{0,14}$/u.test(text)) return Number(text);
+  throw invalidOperation('invalid row_limit', `row_limit '${text}' must be a positive integer`);
+}
+
 /** The plus sign of `UTC+8` arrives as a space unless the client has encoded it. */
 function zoneOf(parameter: string): TimeZone {
   const name = parameter.replace(/ (?=\d)/u, '+');

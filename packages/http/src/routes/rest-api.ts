@@ -40,7 +40,7 @@ import { argumentsOf, withSubpaths } from '../requests/request-url.ts';
 import { restErrorHandler } from '../responses/error-handler.ts';
 import type { RowFormat, RowsResult, TimeForm } from '../formats/row-format.ts';
 import { RowStream } from '../results/row-stream.ts';
-import { adapterParametersOf, sqlParametersOf } from '../requests/sql-parameters.ts';
+import { adapterParametersOf, rowLimitOf, sqlParametersOf } from '../requests/sql-parameters.ts';
 import { refuseSubscribe } from '../requests/refuse-subscribe.ts';
 
 /**
@@ -116,6 +116,7 @@ export class RestApi {
     refuseSubscribe(sql);
     const responseFormat = responseFormatOf(raw, choice);
     const { dialect, zone } = sqlParametersOf(raw.url);
+    const askedRows = rowLimitOf(raw.url);
     const isAdapter = responseFormat === 3 && compatibility.hasAdapterParameters;
     const { sessionZone, hasObjects } = isAdapter
       ? adapterParametersOf(raw.url)
@@ -133,7 +134,7 @@ export class RestApi {
       const isDriver =
         raw.url === GRAFANA_URL ||
         (responseFormat === 3 && (compatibility.assumesDrivers || isTdengine3Driver(raw)));
-      const sending = this.#sendRows(reply, result, format, isDriver);
+      const sending = this.#sendRows(reply, result, format, { isDriver, askedRows });
       if (sending !== undefined) await sending;
     }
     // The result went to the raw response, so no hook has run.
@@ -167,10 +168,10 @@ export class RestApi {
     { request, raw: response }: FastifyReply,
     result: RowsResult,
     format: RowFormat,
-    isDriver: boolean,
+    { isDriver, askedRows }: { readonly isDriver: boolean; readonly askedRows: number },
   ): Promise<void> | undefined {
     const { rowLimit, driverRowLimit = Infinity } = this.#options.results();
-    const jsonLimit = isDriver ? driverRowLimit : rowLimit;
+    const jsonLimit = Math.min(askedRows, isDriver ? driverRowLimit : rowLimit);
     const { logger, stallTimeoutMs = STALL_TIMEOUT_MS } = this.#options;
     const stream = new RowStream(response, this.#pool, format, {
       // Only JSON is limited, because clients load it into memory, whereas they stream CSV and

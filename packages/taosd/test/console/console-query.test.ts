@@ -54,7 +54,7 @@ test('on a phone, nothing covers an error or a button', async () => {
   await page.getByRole('alert').getByText('does not exist').waitFor();
   expect(await collisions(parts, width)).toEqual([]);
   await ask(page, 'select * from plant.t');
-  await page.getByText('The server truncates results').waitFor();
+  await page.getByText('Only the first 3 rows are shown').waitFor();
   expect(await collisions(parts, width)).toEqual([]);
 });
 

@@ -87,6 +87,9 @@ export function useRunner(dialect: SqlDialect | undefined): Runner {
   return { outcome, run, cancel: () => running.current?.abort() };
 }
 
+/** A select without `limit` must not read a whole table. The downloads have all rows. */
+const MAX_SHOWN_ROWS = 100_000;
+
 async function outcomeOf(
   session: Session,
   sql: string,
@@ -94,7 +97,7 @@ async function outcomeOf(
   span: TimeSpan | undefined,
 ): Promise<Outcome> {
   try {
-    const result = await runSql(session, sql, options);
+    const result = await runSql(session, sql, { ...options, rowLimit: MAX_SHOWN_ROWS });
     return { kind: 'answer', result: result.kind === 'rows' ? { ...result, span } : result };
   } catch (error) {
     if (options.signal.aborted) return { kind: 'cancelled' };
