@@ -20,6 +20,8 @@ x-cluster: &cluster
   # Defaults for new databases: any one container may fail without losing an acknowledged row.
   TAOS_REPLICA: '3'
   TAOS_QUORUM: '2'
+  # Joining containers and published ports come from Docker's private network. So publish only on 127.0.0.1, or set a password.
+  TAOS_DEFAULT_PASSWORD_FROM: 10.0.0.0/8,172.16.0.0/12,192.168.0.0/16
   TAOS_POSTGRES_PORT: '6032'
   TDNODE_ROOT_PASSWORD: '${TDNODE_ROOT_PASSWORD:-}'
   TZ: ${TZ:-UTC}

@@ -3,7 +3,8 @@
 #
 #   TAOS_<UPPER_SNAKE>=value       parameter upperSnake of taos.cfg: TAOS_FIRST_EP, TAOS_FQDN, TAOS_SERVER_PORT, TAOS_DATA_DIR, …
 #                                  (appended to the file's own lines, so the environment takes precedence)
-#   TDNODE_ROOT_PASSWORD           root's password: set in a new cluster, and used for `create dnode` (default taosdata)
+#   TDNODE_ROOT_PASSWORD           root's password: set in a new cluster, and used for `create dnode` (default taosdata,
+#                                  with which a container can join only from a network in TAOS_DEFAULT_PASSWORD_FROM)
 #   TDNODE_JOIN=0                  do not send `create dnode`: the operator does
 #   TAOS_CFG_DIR                   folder of taos.cfg (default /etc/taos)
 #
@@ -116,13 +117,14 @@ join() {
   local -A last=()
   until has_identity; do
     for seed; do
-      answer=$(timeout 30 taos -c "$run_dir" -h "${seed%:*}" -P "${seed##*:}" -uroot "-p${TDNODE_ROOT_PASSWORD:-taosdata}" \
-        -s "create dnode '$fqdn:$port';" 2>&1) || true
+      # The password goes to standard input, because every user of the host can see a program's arguments.
+      answer=$(timeout 30 taos -c "$run_dir" -h "${seed%:*}" -P "${seed##*:}" -uroot -p \
+        -s "create dnode '$fqdn:$port';" 2>&1 <<<"${TDNODE_ROOT_PASSWORD:-taosdata}") || true
       if grep -qE 'Query OK|already exists' <<<"$answer"; then
         known_at=$seed
         break
       fi
-      answer=$(sed -E '/^(Welcome|TDnode |taos>|$)/d; s/ ?\([0-9.]+ ?s\)//' <<<"$answer" | paste -sd ' ' | tr -s ' ')
+      answer=$(sed -E '/^(Welcome|TDnode |Enter password|taos>|$)/d; s/ ?\([0-9.]+ ?s\)//' <<<"$answer" | paste -sd ' ' | tr -s ' ')
       if [[ $answer == *'Authentication failure'* ]]; then
         answer+=" (TDNODE_ROOT_PASSWORD must be root's current password)"
       elif ((SECONDS < 30)); then

@@ -1,7 +1,7 @@
 # Three dnodes in Kubernetes. docs/operate/kubernetes.md has the steps.
 #
-# Needs the Secret `tdnode` with the key `cluster-secret`. Optional: its key `root-password`, the ConfigMap `tdnode-config` with
-# TAOS_* variables, and the Secret `tdnode-tls`.
+# Needs the Secret `tdnode` with the keys `cluster-secret` and `root-password`. Optional: the ConfigMap `tdnode-config` and the
+# Secret `tdnode-secret-config` with TAOS_* variables, and the Secret `tdnode-tls`.
 
 # Gives each pod its DNS name. A dnode must be reachable before it is ready, or it could never join.
 apiVersion: v1
@@ -102,6 +102,7 @@ spec:
           envFrom:
             - configMapRef: { name: tdnode-defaults }
             - configMapRef: { name: tdnode-config, optional: true }
+            - secretRef: { name: tdnode-secret-config, optional: true }
           env:
             - name: POD_NAME
               valueFrom:
@@ -126,7 +127,7 @@ spec:
                 secretKeyRef: { name: tdnode, key: cluster-secret }
             - name: TDNODE_ROOT_PASSWORD
               valueFrom:
-                secretKeyRef: { name: tdnode, key: root-password, optional: true }
+                secretKeyRef: { name: tdnode, key: root-password }
           ports:
             - { name: rpc, containerPort: 6030 }
             - { name: replication, containerPort: 6040 }
@@ -159,8 +160,8 @@ spec:
                   - -c
                   - |
                     ask() {
-                      timeout 15 /usr/local/taos/bin/entrypoint.sh taos -h "$TAOS_FQDN" "-p${TDNODE_ROOT_PASSWORD:-taosdata}" \
-                        -s "show cluster maintenance '$TAOS_FQDN:6030'"
+                      timeout 15 /usr/local/taos/bin/entrypoint.sh taos -h "$TAOS_FQDN" -p \
+                        -s "show cluster maintenance '$TAOS_FQDN:6030'" <<<"$TDNODE_ROOT_PASSWORD"
                     }
                     while ((SECONDS < 105)) && ask | grep -F '| wait '; do sleep 2; done
           resources:

@@ -43,11 +43,6 @@ if (taosd.exitCode === null) {
   const credentials = isNew ? 'user root, password taosdata' : 'user root, with your password';
   console.log(`TDnode answers SQL at ${rest}/rest/sql (${credentials}).`);
   const curl = (sql) => `  curl -u root${isNew ? ':taosdata' : ''} -d '${sql}' ${rest}/rest/sql\n`;
-  // A server with its own password is in use, and its applications rely on their dialect.
-  if (isNew) {
-    console.log("For a new application, first choose the manual's SQL dialect:\n");
-    console.log(curl('alter cluster sqlDialect 3'));
-  }
   console.log(`Open ${rest} for the console, or try:\n`);
   console.log(curl('show databases'));
   if (postgresPort !== 0) console.log(`  psql -h ${host} -p ${postgresPort} -U root\n`);

@@ -11,6 +11,9 @@ x-dnode: &dnode
   restart: unless-stopped
   stop_grace_period: 90s
 
+# A published port's clients come from Docker's private network. So publish only on 127.0.0.1, or change root's password.
+x-private: &private 10.0.0.0/8,172.16.0.0/12,192.168.0.0/16
+
 services:
   sensor:
     image: eclipse-mosquitto:2
@@ -34,6 +37,7 @@ services:
     hostname: plant
     environment:
       TAOS_FQDN: plant
+      TAOS_DEFAULT_PASSWORD_FROM: *private
       TAOS_MQTT_BROKER: hall mqtt://broker
       TAOS_PIPE_TARGET: centre http://centre:6041 token=${PIPE_TOKEN:-}
     networks: [hall, link]
@@ -51,6 +55,7 @@ services:
     hostname: centre
     environment:
       TAOS_FQDN: centre
+      TAOS_DEFAULT_PASSWORD_FROM: *private
     networks: [link]
     ports:
       - '127.0.0.1:7041:6041'

@@ -50,7 +50,6 @@ export function welcomeLines({ configDir, dataDir, logDir, serverPort }: Config)
     `  console  http://localhost:${serverPort + REST_OFFSET}  (user root; the initial password is taosdata)`,
     `  manual   http://localhost:${serverPort + REST_OFFSET}${MANUAL_URL}/`,
     '  shell    taos -h localhost',
-    'For a new application, begin with: alter cluster sqlDialect 3',
     'Press Ctrl-C to stop it.',
   ];
 }

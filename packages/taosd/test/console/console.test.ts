@@ -211,15 +211,15 @@ test("another client's query is killed from the health page", async () => {
   await ended;
 });
 
-test('a long result scrolls to its end, and cancelling stops it on the server', async () => {
+test('a long result is cut and scrolls to its end, and cancelling stops it on the server', async () => {
   const { first } = cluster;
   await makeLongTable();
   const page = await open();
   await logIn(page);
   await page.getByRole('link', { name: 'Query' }).press('Enter');
   await ask(page, 'select * from d.long');
-  await page.getByText(`${ROWS.toLocaleString('en-US')} rows`).waitFor();
-  const last = page.getByRole('gridcell', { name: String(ROWS - 1), exact: true });
+  await page.getByText('Only the first 100,000 rows are shown').waitFor();
+  const last = page.getByRole('gridcell', { name: '99999', exact: true });
   await until(async () => {
     await page.getByRole('grid').press('End');
     return (await last.count()) === 1;

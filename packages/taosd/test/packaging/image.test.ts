@@ -51,10 +51,11 @@ async function deploy(specs: readonly Deployed[]) {
         expect(status, output + (await containers.output(index))).toBe(0);
       });
   };
+  const password = specs[0]!.env['TDNODE_ROOT_PASSWORD'] || 'taosdata';
   /** Repeats statements in the first container's shell until it prints `pattern` `times` times. */
   const untilShown = (sql: string, pattern: RegExp, times = 1) =>
     until(async () => {
-      const { output } = await containers.exec(0, ['taos', '-s', sql]);
+      const { output } = await containers.exec(0, ['taos', `-p${password}`, '-s', sql]);
       expect(output.match(new RegExp(pattern, 'g')) ?? [], output).toHaveLength(times);
     });
   for (const index of specs.keys()) await containers.start(index);
@@ -138,7 +139,8 @@ const TLS_CONFIG = {
 test.each([['without TLS', {}] as const, ...(isFull ? [['with TLS', TLS_CONFIG] as const] : [])])(
   'the StatefulSet %s',
   async (_, config) => {
-    const data = { tdnode: { 'cluster-secret': 'of-this-test' }, 'tdnode-config': config };
+    const secret = { 'cluster-secret': 'of-this-test', 'root-password': 'of-this-root' };
+    const data = { tdnode: secret, 'tdnode-config': config };
     const cluster = await deploy(kubernetesPods({ name: 'plant', data, tlsFolder }));
     await cluster.untilShown('show dnodes', /\| ready /, 3);
     await expectToSurviveReplacement(cluster);

@@ -49,7 +49,6 @@ interface Variable {
     readonly secretKeyRef?: {
       readonly name: string;
       readonly key: string;
-      readonly optional?: true;
     };
   };
 }
@@ -61,7 +60,7 @@ type Probes = Record<
 
 interface PodContainer extends Probes {
   readonly env: Variable[];
-  readonly envFrom: { readonly configMapRef: { readonly name: string } }[];
+  readonly envFrom: Partial<Record<'configMapRef' | 'secretRef', { readonly name: string }>>[];
   readonly volumeMounts: { readonly name: string; readonly mountPath: string }[];
 }
 
@@ -95,10 +94,12 @@ export interface Namespace {
 
 function podEnvironment(container: PodContainer, pod: string, namespace: Namespace) {
   const declared = kubernetesObjects<ConfigMap>('ConfigMap');
-  const maps = container.envFrom.map(
-    ({ configMapRef: { name } }) =>
-      namespace.data[name] ?? declared.find(({ metadata }) => metadata.name === name)?.data ?? {},
-  );
+  const maps = container.envFrom.map(({ configMapRef, secretRef }) => {
+    const { name } = configMapRef ?? secretRef!;
+    return (
+      namespace.data[name] ?? declared.find(({ metadata }) => metadata.name === name)?.data ?? {}
+    );
+  });
   const env = Object.fromEntries(maps.flatMap((map) => Object.entries(map)));
   const fields = new Map([
     ['metadata.name', pod],
@@ -110,8 +111,8 @@ function podEnvironment(container: PodContainer, pod: string, namespace: Namespa
       value?.replaceAll(/\$\((\w+)\)/gu, (whole, earlier: string) => env[earlier] ?? whole) ??
       (fieldRef && fields.get(fieldRef.fieldPath)) ??
       (secretKeyRef && namespace.data[secretKeyRef.name]?.[secretKeyRef.key]);
-    if (found !== undefined) env[name] = found;
-    else if (secretKeyRef?.optional !== true) throw new Error(`${name} has no value`);
+    if (found === undefined) throw new Error(`${name} has no value`);
+    env[name] = found;
   }
   return env;
 }
