@@ -164,7 +164,11 @@ test.each([
   await own.execute('create view `Mine` as select v from sn3');
   expect(await column(own, 'select v from ?', 'Mine')).toEqual([4]);
   await own.execute('drop table ?', ['SN1']);
-  expect(await column(own, 'select tbname from m order by tbname')).toEqual(['SN2', 'sn1', 'sn3']);
+  expect(await column(own, 'select distinct tbname from m order by tbname')).toEqual([
+    'SN2',
+    'sn1',
+    'sn3',
+  ]);
 });
 
 test.each(['us', 'ns'])('Date.now() is not stored as a time in %s', async (precision) => {

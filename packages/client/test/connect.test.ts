@@ -266,7 +266,7 @@ describe('a writer', () => {
   test('reports expired and duplicate rows', async () => {
     const notices: string[] = [];
     const own = await open({ onWarning: (message) => void notices.push(message) });
-    await own.execute('create database brief keep 30');
+    await own.execute('create database brief keep 30 update 0');
     await own.execute('create table brief.t (ts timestamp, v int)');
     const rows = [{ ts: T0 }, { ts: new Date() }];
     const refusal = "1 of 2 rows were refused: 1 older than the database's keep";

@@ -28,6 +28,8 @@ export interface CoordinatorOptions {
   readonly zone: () => TimeZone;
   /** sqlDialect: the default when neither the request nor its user sets a dialect. */
   readonly dialect: (isDriver: boolean) => SqlDialect;
+  /** See `Compatibility.followsLatestUse`. Default: no. */
+  readonly followsLatestUse?: () => boolean;
   /** Whether table definitions in dialect 3 call the type BINARY by TDengine 3's name. */
   readonly saysVarchar?: () => boolean;
   /** The result of `server_version()`. */

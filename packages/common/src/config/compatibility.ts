@@ -19,6 +19,11 @@ export interface Compatibility {
    * for them, and three replicas have `quorum 2`.
    */
   readonly replicatesByDefault: boolean;
+  /**
+   * A REST client's latest `use` applies even if its address has chosen another database with the
+   * same table. Scripts for 2.1 that send each statement on a new connection rely on that.
+   */
+  readonly followsLatestUse: boolean;
   /** Every client of TDengine 3's response format counts as one of its drivers. */
   readonly assumesDrivers: boolean;
   /** Table definitions in dialect 3 call the type BINARY VARCHAR. */
@@ -48,6 +53,7 @@ export const TDENGINE_2: Compatibility = {
   newUserPrivilege: 'none',
   update: 2,
   replicatesByDefault: true,
+  followsLatestUse: false,
   assumesDrivers: false,
   saysVarchar: false,
   hasTdengine3Codes: false,
@@ -64,6 +70,7 @@ const TDENGINE_2_1: Compatibility = {
   newUserPrivilege: 'write',
   update: 0,
   replicatesByDefault: false,
+  followsLatestUse: true,
 };
 
 const TDENGINE_3: Compatibility = {

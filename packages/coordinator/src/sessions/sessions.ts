@@ -8,7 +8,10 @@ import type { CoordinatorOptions } from '../coordinator-options.ts';
 /** A session whose time zone has been looked up. */
 export type ZonedSession = Session & { readonly zone: TimeZone };
 
-type SessionOptions = Pick<CoordinatorOptions, 'mnode' | 'clock' | 'zone' | 'dialect' | 'use'>;
+type SessionOptions = Pick<
+  CoordinatorOptions,
+  'mnode' | 'clock' | 'zone' | 'dialect' | 'use' | 'followsLatestUse'
+>;
 
 const NO_DATABASES: readonly string[] = [];
 
@@ -34,10 +37,12 @@ export class Sessions {
     };
   }
 
-  /**
-   * The databases that an earlier `use` may have selected for this request, the latest first. If
-   * there are several, its tables must pass `refuseAmbiguousTables`.
-   */
+  /** Whether the request's tables must pass `refuseAmbiguousTables`. */
+  mayBeAmbiguous(context: RequestContext): boolean {
+    return this.chosenDatabases(context).length > 1 && this.#options.followsLatestUse?.() !== true;
+  }
+
+  /** The databases that an earlier `use` may have selected for this request, the latest first. */
   chosenDatabases(context: RequestContext): readonly string[] {
     const { pathDb, connection, isStateless } = context;
     const followsUse = pathDb === undefined && connection === undefined && isStateless !== true;

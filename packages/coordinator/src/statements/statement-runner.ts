@@ -82,7 +82,8 @@ export class StatementRunner {
     );
     const text = `subscribe ${'topic' in source ? `topic ${source.topic}` : source.sql}`;
     const what = 'topic' in source ? source : { select: this.#parseSelect(source.sql, session) };
-    if ('select' in what) await this.#refuseAmbiguous(unqualifiedTablesOf(what.select), context);
+    if ('select' in what && sessions.mayBeAmbiguous(context))
+      await this.#refuseAmbiguous(unqualifiedTablesOf(what.select), context);
     const query = queries.begin(text, context, false);
     try {
       const owner = { account: query.account, onClose: () => query.end() };
@@ -133,7 +134,7 @@ export class StatementRunner {
       const user = mnode.peekUser?.(context.user) ?? (await mnode.user(context.user));
       dialect = context.dialect ?? sessions.defaultDialect(user, context);
       const session = sessions.open(context, dialect);
-      const result = await (sessions.chosenDatabases(context).length > 1
+      const result = await (sessions.mayBeAmbiguous(context)
         ? this.#insertUnlessAmbiguous(sql, session, user, context)
         : writes.insert(sql, session, user));
       work.writes.add(context.user, result.rows, 0);
@@ -166,7 +167,6 @@ export class StatementRunner {
 
   async #refuseAmbiguous(tables: readonly string[], context: RequestContext): Promise<void> {
     const chosen = this.#parts.sessions.chosenDatabases(context);
-    if (chosen.length <= 1) return;
     await refuseAmbiguousTables(tables, chosen, await this.#binder.catalogFor(context.user));
   }
 
@@ -196,7 +196,7 @@ export class StatementRunner {
       threadWatch.begin(text, clock.monotonic());
       const statement = parsed ?? this.#parseCache.parse(text, { dialect, bindings });
       if (isLarge) await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
-      if (sessions.chosenDatabases(context).length > 1)
+      if (sessions.mayBeAmbiguous(context))
         await this.#refuseAmbiguous(unqualifiedTablesOf(statement), context);
       const executed = await (statement.kind === 'select' && mayRead(user, statement, session.db)
         ? queries.execute(statement, text, session, context)

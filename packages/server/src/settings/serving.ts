@@ -41,6 +41,7 @@ export function coordinatorSettings(
     logger,
     zone,
     dialect: (isDriver) => defaultDialectOf(current(), isDriver),
+    followsLatestUse: () => compatibilityOf(current().compatibleWith).followsLatestUse,
     saysVarchar: () => compatibilityOf(current().compatibleWith).saysVarchar,
     defaultPasswordFrom: () => current().defaultPasswordFrom,
     version: config.version,

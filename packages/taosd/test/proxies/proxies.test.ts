@@ -24,7 +24,11 @@ const FORMATS = ['application/json', 'text/csv', 'application/vnd.apache.arrow.s
 const CLIENTS = Array.from({ length: 30 }, (_, i) => `127.0.0.${i + 1}`);
 
 const hasProxies = PROXIES.every(isInstalled);
-const cluster = new TestCluster({ sqlDialect: 3, restfulRowLimit: 10_000_000 });
+const cluster = new TestCluster({
+  sqlDialect: 3,
+  restfulRowLimit: 10_000_000,
+  defaultPasswordFrom: '127.0.0.0/8',
+});
 const proxies: Record<string, ReverseProxy> = {};
 const restPorts = (): number[] => cluster.dnodes.map(({ rest }) => Number(new URL(rest).port));
 
