@@ -6,7 +6,7 @@ import { beforeAll, expect, test } from 'vitest';
 const PAGE = readFileSync(new URL('../../../docs/connect/grafana.md', import.meta.url), 'utf8');
 const START = 1_700_000_040_000;
 const MINUTE = 60_000;
-/** More than the default of `restfulRowLimit`. */
+/** More than TDengine 2.1's row limit. */
 const ROWS = 10_300;
 const QUERY = /`(select [^`]*\$interval[^`]*)`/u
   .exec(PAGE)![1]!
@@ -34,19 +34,19 @@ beforeAll(async () => {
     expect(await ask('/rest/sql', sql)).toMatchObject({ status: 'succ' });
 });
 
-test("the manual's query has a time and all rows, while the console's is still cut", async () => {
+test("the manual's query has a time and all rows", async () => {
   expect(await ask('/rest/sqlutc', QUERY)).toMatchObject({
     column_meta: [['_wstart', 9, 8], expect.anything()],
     rows: ROWS,
   });
-  expect(await ask('/rest/sqlutc?response_format=2', QUERY)).toMatchObject({
-    rows: 10_240,
-    truncated: true,
-  });
 });
 
-test('the plug-in for TDengine 2.1 gets an error instead of a cut', async () => {
+test('the plug-in for TDengine 2.1 gets all rows, or an error at a limit that is set', async () => {
   const panel = (sql: string): string => JSON.stringify([{ refId: 'A', sql }]);
+  expect(await ask('/grafana/query', panel(QUERY))).toMatchObject([
+    { datapoints: { length: ROWS } },
+  ]);
+  await ask('/rest/sql', 'alter cluster restfulRowLimit 10240');
   expect(await ask('/grafana/query', panel(`${QUERY} limit 10240`))).toMatchObject([
     { datapoints: { length: 10_240 } },
   ]);

@@ -1,6 +1,5 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { ServerResponse } from 'node:http';
 import {
-  DRIVER_HEADER,
   StopController,
   type MissingHistory,
   type SqlDialect,
@@ -9,7 +8,7 @@ import {
 } from '@tdnode/common';
 import { hostOf, type Login } from '@tdnode/rpc';
 import type { RequestContext } from '@tdnode/coordinator';
-import { isTdengine3Driver } from '../responses/response-format.ts';
+import { isFromDriver } from './drivers.ts';
 import { missingHistoryOf, timeoutOf } from './sql-parameters.ts';
 
 /** Settings that affect how a request's statements are interpreted. */
@@ -22,11 +21,6 @@ export interface StatementSettings<Dialect extends SqlDialect | undefined> {
   readonly zone?: TimeZone | undefined;
   /** See `RequestContext.responseFormat`. */
   readonly responseFormat?: RequestContext['responseFormat'];
-}
-
-/** See `RequestContext.isDriver`. */
-export function isFromDriver(request: IncomingMessage): boolean {
-  return request.headers[DRIVER_HEADER] === '1' || isTdengine3Driver(request);
 }
 
 /**

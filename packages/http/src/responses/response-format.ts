@@ -1,6 +1,7 @@
 /** Selects the JSON response format of a REST request. */
 import type { IncomingMessage } from 'node:http';
 import { withTdengine3Code, type Compatibility, type TaosError } from '@tdnode/common';
+import { isTdengine3Driver } from '../requests/drivers.ts';
 
 /** The response format of TDengine 2.1.2 or of TDengine 3. */
 export type ResponseFormat = 2 | 3;
@@ -36,21 +37,4 @@ export function responseFormatOf(
   if (requested !== null) return requested[1] === '3' ? 3 : 2;
   if (choice !== 'auto') return choice === '3' ? 3 : 2;
   return isTdengine3Driver(request) ? 3 : 2;
-}
-
-/**
- * Most of TDengine 3's drivers put `req_id` in the URL. JDBC-RESTful does not, yet it needs format 3:
- * it reads types by name, and yields NULL for numeric type codes. Its requests differ from the 2.x
- * driver's only by a space in `Accept-Encoding`, because the older driver leaves that header to
- * Apache HttpClient, which writes `gzip,deflate`.
- */
-export function isTdengine3Driver({
-  headers,
-  url = '',
-}: Pick<IncomingMessage, 'headers' | 'url'>): boolean {
-  if (url.includes('req_id=')) return true;
-  return (
-    headers['accept-encoding'] === 'gzip, deflate' &&
-    headers['user-agent']?.startsWith('Apache-HttpClient/') === true
-  );
 }

@@ -20,14 +20,11 @@ import { DefaultPasswordError, encodeToken } from '@tdnode/rpc';
 import type { SqlResult, SqlService } from '@tdnode/coordinator';
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest, RouteHandler } from 'fastify';
 import { acceptsGzip } from '../requests/accept.ts';
+import { isTdengine3Driver } from '../requests/drivers.ts';
 import { asTaosError, commonHeaders, sendJson } from '../responses/responses.ts';
 import type { AuthScheme, Authenticator } from '../auth/authentication.ts';
 import { BufferPool } from '../results/buffer-pool.ts';
-import {
-  isTdengine3Driver,
-  responseFormatOf,
-  type FormatSettings,
-} from '../responses/response-format.ts';
+import { responseFormatOf, type FormatSettings } from '../responses/response-format.ts';
 import { HEARTBEAT, runPanelQueries, readPanelQueries } from '../grafana/panel-queries.ts';
 import {
   JSON_TYPE,

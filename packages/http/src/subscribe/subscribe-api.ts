@@ -8,7 +8,7 @@ import { corsHeaders } from '../responses/responses.ts';
 import { argumentsOf, withSubpaths } from '../requests/request-url.ts';
 import { STALL_TIMEOUT_MS, type RestApiOptions } from '../routes/rest-api.ts';
 import { timesOf } from '../results/negotiation.ts';
-import { isFromDriver } from '../requests/client-context.ts';
+import { isFromDriver } from '../requests/drivers.ts';
 import { sqlParametersOf } from '../requests/sql-parameters.ts';
 import { LiveStream } from './live-stream.ts';
 import { StreamMessages } from './messages.ts';

@@ -9,7 +9,7 @@ import { startTaosd } from '../harness.ts';
 import { ROOT, outputOf, programOf } from './examples.ts';
 
 test('the examples pass strict tsc, and print what their comments say', async () => {
-  const taosd = await startTaosd();
+  const taosd = await startTaosd({ newUserPrivilege: [] });
   const cwd = mkdtempSync(path.join(tmpdir(), 'tdnode-guide-'));
   onTestFinished(async () => {
     await taosd.dispose();
