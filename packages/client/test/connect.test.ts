@@ -14,7 +14,7 @@ import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 
 const T0 = Date.UTC(2024, 0, 1);
-const dnode = await startDnode({ restfulRowLimit: 10_240, restDefaultPassword: 0 });
+const dnode = await startDnode({ restfulRowLimit: 10_240 });
 const db = await connect(`${dnode.rest}/d`);
 await db.execute('create database d keep 36500');
 afterAll(() => db.close());

@@ -311,7 +311,10 @@ export const Level = {
   exactMerges: 41,
   /** Vnodes compute `label_value`. */
   labelValues: 41,
-  /** A cluster setting that nobody has set is stored as such, so it follows its default. */
+  /**
+   * A cluster setting that nobody has set is stored as such, so it follows its default. There are
+   * the settings `driverDialect` and `defaultPasswordFrom`.
+   */
   unsetSettings: 41,
   /** A submit's mark can have a write id, by which a vnode recognizes a retry. */
   writeIds: 41,

@@ -3,7 +3,7 @@
  * is wrong (`conformance/disputed.json`). It is repeated with data in files and over many vnodes.
  */
 import { startDnode, type LocalDnode } from '@tdnode/testcluster';
-import { sql, isFull } from '@tdnode/testkit';
+import { RECORDED_SETTINGS, sql, isFull } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { readAreas, readDisputed, replay } from './corpus.ts';
 
@@ -28,7 +28,7 @@ function wrong(failed: Map<string, string>, excepted: ReadonlySet<string> = new 
 }
 
 test('every statement returns the recorded result', async () => {
-  const dnode = await startDnode();
+  const dnode = await startDnode(RECORDED_SETTINGS);
   const failures: string[] = [];
   const needless: string[] = [];
   for (const area of defaultAreas) {
@@ -43,7 +43,7 @@ test('every statement returns the recorded result', async () => {
 for (const area of areas.values()) {
   if (area.group === 'default') continue;
   test(`${area.name} with its own settings`, async () => {
-    const dnode = await startDnode(area.config);
+    const dnode = await startDnode({ ...RECORDED_SETTINGS, ...area.config });
     const { failed } = await replay(dnode, area);
     expect(wrong(failed).join('\n')).toBe('');
   });
@@ -70,7 +70,7 @@ test.each([
       ]
     : []),
 ])('results are the same $name', async ({ settings, options }) => {
-  const dnode = await startDnode(settings);
+  const dnode = await startDnode({ ...RECORDED_SETTINGS, ...settings });
   const failures: string[] = [];
   for (const area of defaultAreas) {
     const { failed } = await replay(dnode, area, options);

@@ -1,5 +1,6 @@
 /** Any dnode serves any statement. */
 import { startCluster } from '@tdnode/testcluster';
+import { RECORDED_SETTINGS } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { readAreas, readDisputed, replay } from '../../coordinator/test/corpus.ts';
 
@@ -18,7 +19,7 @@ const OF_ONE_DNODE = new Set([
 ]);
 
 test('the corpus passes with statements sent round-robin to three dnodes', async () => {
-  const { first, dnodes } = await startCluster({ dnodes: 3 });
+  const { first, dnodes } = await startCluster({ dnodes: 3, settings: RECORDED_SETTINGS });
   const disputed = readDisputed();
   const failures: string[] = [];
   for (const area of readAreas().values()) {

@@ -41,6 +41,7 @@ const rowDependent = new Set(['autocreate.jsonl']);
 function configOf(header: { readonly config: Partial<MnodeConfig['placement']> }): MnodeConfig {
   return {
     ...defaultMnodeConfig,
+    dbDefaults: { ...defaultMnodeConfig.dbDefaults, update: 0 },
     placement: { ...defaultMnodeConfig.placement, ...header.config },
   };
 }

@@ -1,5 +1,5 @@
 /** Dispatches each statement to its handler. */
-import { ErrorCode, TaosError, withWarnings } from '@tdnode/common';
+import { ErrorCode, TaosError } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import { type JobStatement, type Kill, type Statement } from '@tdnode/sql';
 import { alterAlert, createAlert, dropAlert } from './alerts/alert-rules.ts';
@@ -11,7 +11,7 @@ import { dropVgroup } from './catalog/drop-vgroup.ts';
 import { grantRights, revokeRights } from './catalog/grants.ts';
 import { createSupertable, createTable } from './catalog/tables.ts';
 import { createIndex, dropIndex } from './catalog/tag-indexes.ts';
-import { stateOf, type Context } from './context.ts';
+import type { Context } from './context.ts';
 import { purgeChange, purgeObjects } from './dropped/purge.ts';
 import { undropObject } from './dropped/undrop.ts';
 import { createTopic, dropConsumerGroup, dropTopic } from './feed/topics.ts';
@@ -30,9 +30,7 @@ import { recalculate } from './streams/recalculate.ts';
 import * as cluster from './catalog/cluster.ts';
 import * as databases from './catalog/databases.ts';
 import * as dnodes from './catalog/dnodes.ts';
-import { keepListWarning } from './catalog/keep-warning.ts';
 import { endGrace } from './expiry/size-grace.ts';
-import { optionsWarning } from './catalog/replica-warnings.ts';
 import * as streams from './catalog/streams.ts';
 import { alterInflow, dropInflow } from './inflows/inflow-statements.ts';
 import * as tokens from './catalog/tokens.ts';
@@ -107,17 +105,10 @@ const kill: Handler<Kill> = (context, statement, session, { leadership }) => {
 /** The handler of each kind of statement. */
 export const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   createDatabase: databases.createDatabase,
-  alterDatabase: async (context, statement, session, { leadership }) => {
-    const before = stateOf(context).dbs.get(statement.name)?.options;
-    const result =
-      statement.vgroups === undefined
-        ? await databases.alterDatabase(context, statement, session)
-        : await leadership.jobs.alterVgroups(context, statement, session);
-    const ofKeep = before && keepListWarning(context, statement, before);
-    // Rows are at stake, and TDengine's clients show no warnings.
-    if (ofKeep !== undefined) context.logger.warn('MND', ofKeep);
-    return withWarnings(result, [ofKeep, optionsWarning(context, statement)]);
-  },
+  alterDatabase: (context, statement, session, { leadership }) =>
+    statement.vgroups === undefined
+      ? databases.alterDatabase(context, statement, session)
+      : leadership.jobs.alterVgroups(context, statement, session),
   dropDatabase: databases.dropDatabase,
   use: databases.useDatabase,
   syncDatabase: databases.syncDatabase,

@@ -379,7 +379,7 @@ class LocalMnode implements Mnode {
       { kind: 'putDnode', dnode: foundingDnode(dnode, created) },
       { kind: 'putMnode', mnode: { dnodeId: dnode.id, created, life: 0 } },
       ...users.map((user) => ({ kind: 'putUser' as const, user })),
-      ...cluster.settings.foundingRecords(),
+      ...cluster.settings.foundingRecords(config.maxFeatureLevel ?? Level.base),
     ]);
     logger.info('MND', `created a new cluster, ${sdb.state.clusterId}`);
   }

@@ -23,7 +23,7 @@ import {
   type PortBlock,
   type Settings,
 } from '@tdnode/launch';
-import { ServerClient } from '@tdnode/testkit';
+import { FIXTURE_SETTINGS, ServerClient } from '@tdnode/testkit';
 import { newLogDir, readLog } from './logs.ts';
 import { threadSettings } from './thread-settings.ts';
 
@@ -178,7 +178,7 @@ export class Taosd extends Server {
       asyncLog: 0,
       timezone: 'UTC',
       charset: 'UTF-8',
-      restfulRowLimit: 100000,
+      ...FIXTURE_SETTINGS,
       monitor: 0,
       ...threadSettings(this.#settings),
       ...('postgresHost' in this.#settings && { postgresPort: this.postgresPort }),

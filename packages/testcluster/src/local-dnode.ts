@@ -10,6 +10,7 @@ import { Coordinator, type CoordinatorOptions } from '@tdnode/coordinator';
 import { PortOffset, configText, type Settings } from '@tdnode/launch';
 import { openServer, startupMessage, type Core, type Server } from '@tdnode/server';
 import {
+  FIXTURE_SETTINGS,
   MemoryFileSystem,
   ServerClient,
   SlowDisk,
@@ -184,7 +185,7 @@ export class LocalDnode extends ServerClient {
       listenHost: '127.0.0.1',
       dataDir: '/data',
       logDir: '/log',
-      restfulRowLimit: 100_000,
+      ...FIXTURE_SETTINGS,
       monitor: 0,
       httpWorkers: 1,
       ...('postgresHost' in this.#settings && { postgresPort: this.postgresPort }),

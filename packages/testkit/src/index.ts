@@ -40,3 +40,4 @@ export { expectChangesLikeSelects } from './conditions/changes.ts';
 export { generateCondition } from './conditions/generate.ts';
 export * as conditionTables from './conditions/tables.ts';
 export { testLogsFolder } from './failure-log.ts';
+export { FIXTURE_SETTINGS, RECORDED_SETTINGS, USERS_DEFAULTS } from './fixture-settings.ts';

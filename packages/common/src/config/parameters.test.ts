@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { Parameter } from './parameters.ts';
+import { defaultConfig } from './load.ts';
 import { parameters } from './parameters.ts';
 
 const file = new URL('../../testdata/parameters-2.1.2.tsv', import.meta.url);
@@ -18,15 +19,18 @@ const ours: Readonly<Record<string, Parameter>> = parameters;
 
 /** The maximum of each parameter whose range is wider than in 2.1.2. */
 const wider: Readonly<Record<string, number>> = { update: 2 };
+/** The minimum of each such parameter. */
+const lower: Readonly<Record<string, number>> = { restfulRowLimit: 0 };
+const compatible: Readonly<Record<string, unknown>> = defaultConfig({ compatibleWith: 2.1 });
 
 test('the list is complete', () => expect(rows).toHaveLength(108));
 
 test.each(rows)('%s', (name, defaultValue, min, max) => {
   const row = ours[name]!;
   if (row.kind === 'number') {
-    expect([row.default, row.min, row.max]).toEqual([
+    expect([compatible[name], row.min, row.max]).toEqual([
       Number(defaultValue),
-      Number(min),
+      lower[name] ?? Number(min),
       wider[name] ?? Number(max),
     ]);
     return;

@@ -153,14 +153,22 @@ test('a new leader is found although the former replicas do not name it', async 
   expect(asked.length).toBeLessThan(6);
 });
 
-test('rows that may have been stored are resent only if the first row wins; reads and unsent rows always are', async () => {
-  const rows = routerOf({ 2: [lost(true)] }, [[2, 3]]);
+const WITHOUT_IDS = { level: Level.writeIds - 1 };
+
+test('rows that may have been stored are resent', async () => {
+  const { router, asked } = routerOf({ 2: [lost(true)] }, [[2, 3]]);
+  await router.vnodes.write(VG, 'submit', new Uint8Array(8));
+  expect(asked).toEqual([2, 3]);
+});
+
+test('without write ids, that needs the first row to win; reads and unsent rows are always resent', async () => {
+  const rows = routerOf({ 2: [lost(true)] }, [[2, 3]], WITHOUT_IDS);
   await expect(rows.router.vnodes.write(VG, 'submit', new Uint8Array(8))).rejects.toThrow();
   expect(rows.asked).toEqual([2]);
-  const same = routerOf({ 2: [lost(true)] }, [[2, 3]], { keepsFirst: true });
+  const same = routerOf({ 2: [lost(true)] }, [[2, 3]], { ...WITHOUT_IDS, keepsFirst: true });
   await same.router.vnodes.write(VG, 'submit', new Uint8Array(8));
   expect(same.asked).toEqual([2, 3]);
-  const unsent = routerOf({ 2: [lost(false)] }, [[2, 3]]);
+  const unsent = routerOf({ 2: [lost(false)] }, [[2, 3]], WITHOUT_IDS);
   await unsent.router.vnodes.write(VG, 'submit', new Uint8Array(8));
   expect(unsent.asked).toEqual([2, 3]);
   const read = routerOf({ 2: [lost(true)] }, [[2, 3]]);
@@ -179,9 +187,9 @@ test('a change waits for the previous one, however long that searches for the le
   expect(asked.slice(0, 2)).toEqual([2, 3]);
 });
 
-test('a read finds a vgroup whose placement was forgotten, but rows are not sent on a guess', async () => {
+test('a read finds a vgroup whose placement was forgotten, but rows without an id are not sent on a guess', async () => {
   const gone = new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
-  const { router, asked } = routerOf({ 1: [gone, gone], 2: [gone] }, []);
+  const { router, asked } = routerOf({ 1: [gone, gone], 2: [gone] }, [], WITHOUT_IDS);
   expect(await router.vnodes.stats({ vgId: VG })).toEqual({ version: 3 });
   await expect(router.vnodes.write(VG, 'submit', new Uint8Array(8))).rejects.toBe(gone);
   expect(asked).toEqual([1, 2, 3, 1]);
@@ -238,10 +246,10 @@ test('a delete with an unknown outcome is resent only if vnodes can recognize it
 });
 
 test.each([ErrorCode.WAL_APP_ERROR, ErrorCode.VND_APP_ERROR])(
-  'after error %i, rows are not resent, but the next ones go to another replica',
+  'after error %i, rows without an id are not resent, but the next ones go to another replica',
   async (code) => {
     const failure = new TaosError(code);
-    const { router, asked } = routerOf({ 1: [failure, failure] }, [[1, 2, 3]], { local: true });
+    const { router, asked } = routerOf({ 1: [failure, failure] }, [[1, 2, 3]], { ...WITHOUT_IDS, local: true });
     await expect(router.vnodes.write(VG, 'submit', new Uint8Array(8))).rejects.toBe(failure);
     await router.vnodes.write(VG, 'submit', new Uint8Array(8));
     expect(asked).toEqual([1, 2]);

@@ -51,6 +51,7 @@ async function dnode(answer: Answer): Promise<FakeDnode> {
   const asked: string[] = [];
   const backend: SqlBackend = {
     openAccount: () => new Account(),
+    admitDefaultPassword: () => undefined,
     authenticate: () => Promise.resolve(),
     execute(sql) {
       const text = new TextDecoder().decode(sql);

@@ -28,6 +28,8 @@ class Backend implements SqlBackend {
     this.answer = answer;
   }
 
+  admitDefaultPassword(): undefined {}
+
   async authenticate(user: string, password: string): Promise<void> {
     if (user !== 'root' || password !== 'a:ö') throw new TaosError(ErrorCode.RPC_AUTH_FAILURE);
   }

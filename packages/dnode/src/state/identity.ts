@@ -2,7 +2,7 @@ import {
   ErrorCode,
   TaosError,
   errorMessageOf,
-  readSetting,
+  UNSET, readSetting,
   replaceFile,
   requireSettingName,
   type FileSystem,
@@ -125,7 +125,7 @@ export class IdentityFiles {
     try {
       const values = Object.entries(rest).map(([name, value]) => ({
         name,
-        value: readSetting(requireSettingName(name), String(value)),
+        value: value === UNSET ? UNSET : readSetting(requireSettingName(name), String(value)),
       }));
       return { version: typeof version === 'number' ? version : 0, values };
     } catch (cause) {

@@ -1,7 +1,4 @@
-/**
- * Root's default password and /metrics are open to local clients only, and a proxied client is not
- * local.
- */
+/** /metrics is open to local clients only, and a proxied client is not local. */
 import http from 'node:http';
 import { Account, silentLogger, timeZone } from '@tdnode/common';
 import type { SqlService } from '@tdnode/coordinator';
@@ -12,6 +9,7 @@ import { RestServer } from '../rest-server.ts';
 const service: SqlService = {
   openAccount: () => new Account(),
   execute: async () => ({ kind: 'affected', rows: 1 }),
+  admitDefaultPassword: () => undefined,
   authenticate: async (name) => ({ name, privilege: 'super', passwordId: 'p' }),
 };
 
@@ -24,14 +22,6 @@ const server = new RestServer({
   port: 0,
   host: '127.0.0.1',
   maxConnections: 100,
-  takesDefaultPassword: false,
-  routes: [
-    async (app) => {
-      app.post('/write', { config: { auth: 'protocol' } }, (_request, reply) =>
-        reply.code(204).send(),
-      );
-    },
-  ],
   metrics: async () => ({ contentType: 'text/plain', text: 'tdnode_info 1' }),
 });
 let port = 0;
@@ -54,21 +44,6 @@ function status(path: string, headers: http.OutgoingHttpHeaders): Promise<number
 
 const basic = (user: string): string => `Basic ${Buffer.from(user).toString('base64')}`;
 const elsewhere = { 'x-forwarded-for': '192.0.2.7' };
-
-test("with restDefaultPassword 0, root's default password works from this host only", async () => {
-  const authorization = basic('root:taosdata');
-  for (const path of ['/rest/sql', '/rest/login/root/taosdata']) {
-    expect(await status(path, { authorization }), path).toBe(200);
-    expect(await status(path, { authorization, ...elsewhere }), path).toBe(400);
-  }
-  // This applies to every protocol.
-  expect([
-    await status('/write?u=root&p=taosdata', {}),
-    await status('/write?u=root&p=taosdata', elsewhere),
-  ]).toEqual([204, 400]);
-  for (const user of ['root:changed', 'collector:taosdata'])
-    expect(await status('/rest/sql', { authorization: basic(user), ...elsewhere })).toBe(200);
-});
 
 test("a client that connects through the host's own address is local", () => {
   const from = (remoteAddress: string): boolean => {

@@ -14,6 +14,7 @@ import { siteRoutes } from './site-routes.ts';
 const service: SqlService = {
   openAccount: () => new Account(),
   execute: async () => ({ kind: 'affected', rows: 1 }),
+  admitDefaultPassword: () => undefined,
   authenticate: async (name) => ({ name, privilege: 'super', passwordId: 'p' }),
 };
 

@@ -84,6 +84,7 @@ export const service: SqlService = {
     seen.push({ sql: text, db: context.pathDb });
     return run(text);
   },
+  admitDefaultPassword: () => undefined,
   async authenticate(user: string, password: string) {
     if (user !== 'root') throw new TaosError(ErrorCode.MND_INVALID_USER);
     if (password !== 'taosdata') throw new TaosError(ErrorCode.RPC_AUTH_FAILURE);

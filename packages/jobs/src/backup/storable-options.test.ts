@@ -25,6 +25,6 @@ test('only what a user has set is worth a remark', () => {
   expect(storableOptions(everything, 36).remarks).toEqual([
     expect.stringContaining('vgroups is left out'),
     expect.stringContaining('max_size is left out'),
-    expect.stringContaining('update is 0 as at the creation'),
+    expect.stringContaining('update is 2 as at the creation'),
   ]);
 });

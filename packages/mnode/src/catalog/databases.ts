@@ -29,7 +29,7 @@ import { databaseLossRecords } from '../streams/loss-records.ts';
 import { orphanRecords } from '../transfers/source-sessions.ts';
 import { changeOptions, newOptions } from './db-options.ts';
 import { retentionChange } from './feed-retention.ts';
-import { optionsWarning, withWarning } from './replica-warnings.ts';
+import { withWarning } from './replica-warnings.ts';
 import { softDropRecord } from './soft-drop.ts';
 
 const NAME_BYTES_MAX = 64;
@@ -65,10 +65,7 @@ export async function createDatabase(
     ...records,
     ...expiryChange(context, statement, options.keep[2]),
   ]);
-  const warning = optionsWarning(context, statement);
-  // Schemaless writes and imports also create databases, and show this result to no one.
-  if (warning !== undefined) context.logger.warn('MND', warning);
-  return withWarning(done, warning);
+  return done;
 }
 
 export async function alterDatabase(

@@ -1,10 +1,9 @@
 /**
- * Warnings for databases that would not outlast the loss of a host, although the cluster is large
- * enough. Each names the statement that makes them safe. An option that a statement spells out is
- * the user's choice, and causes no warning for that statement.
+ * The warning for databases that would not outlast the loss of a host, although the cluster has
+ * become large enough. It names the statements that make them safe.
  */
 import type { AdminResult } from '@tdnode/contracts';
-import { printName, type AlterDatabase, type CreateDatabase } from '@tdnode/sql';
+import { printName } from '@tdnode/sql';
 import { followsMnodes } from '../cluster/monitor-replicas.ts';
 import { maxReplicas } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
@@ -17,35 +16,13 @@ export function withWarning(result: AdminResult, warning: string | undefined): A
   return warning === undefined ? result : { ...result, warning };
 }
 
-/** The warning about what a statement has left to the defaults. Call it after the statement. */
-export function optionsWarning(
-  context: Context,
-  { kind, name, options }: CreateDatabase | AlterDatabase,
-): string | undefined {
-  const db = stateOf(context).dbs.get(name);
-  // It may have been dropped while the statement was being committed.
-  if (db === undefined) return undefined;
-  const written = new Set(options.map((option) => option.name));
-  if (kind === 'alterDatabase' && !written.has('replica')) return undefined;
-
-  const { replica, quorum } = db.options;
-  if (replica === 1 && !written.has('replica')) return singleCopyWarning(context, [name]);
-  if (replica < SAFE_REPLICA || quorum >= SAFE_QUORUM || written.has('quorum')) return undefined;
-  const remedy = `alter database ${printName(name)} quorum ${SAFE_QUORUM}`;
-  return `database ${name} has quorum ${quorum}, so a failover can lose its latest acknowledged writes; to prevent that, run: ${remedy}`;
-}
-
 /** The warning of `create dnode`. The monitor's database gets its replicas by itself. */
 export function existingDatabasesWarning(context: Context): string | undefined {
   const state = stateOf(context);
   const names = [...state.dbs.values()]
     .filter((db) => db.options.replica === 1 && !followsMnodes(state, db))
     .map((db) => db.name);
-  return singleCopyWarning(context, names);
-}
-
-function singleCopyWarning({ cluster }: Context, names: readonly string[]): string | undefined {
-  if (names.length === 0 || maxReplicas(cluster) < SAFE_REPLICA) return undefined;
+  if (names.length === 0 || maxReplicas(context.cluster) < SAFE_REPLICA) return undefined;
   const subject =
     names.length === 1 ? `database ${names[0]} has` : `${names.length} databases have`;
   const named = names.slice(0, NAMED_DATABASES_MAX);

@@ -99,14 +99,7 @@ export async function createUser(
   const { dialect = 'default' } = statement;
   if (dialect !== 'default') records.push({ kind: 'setUserDialect', user: name, dialect });
   await commit(context, records);
-  const ofPrivilege = named === undefined ? defaultWarning(name, privilege) : undefined;
-  return withWarnings(done, [ofPrivilege, limitWarning(context, user)]);
-}
-
-function defaultWarning(name: string, privilege: Privilege): string | undefined {
-  if (privilege === 'none') return undefined;
-  const may = privilege === 'read' ? 'read' : 'read, change and drop';
-  return `${name} may ${may} all databases until the first grant; to start without rights, add: privilege none`;
+  return withWarnings(done, [limitWarning(context, user)]);
 }
 
 /** Stores a user with a privilege in place of all grants. `none` is an empty list of grants. */

@@ -1,6 +1,5 @@
 import {
   invalidOperation,
-  isOverridable,
   readSetting,
   requireSettingName,
   type ParameterName,
@@ -9,6 +8,7 @@ import { Level, type AdminResult, type Session, type StoredSetting } from '@tdno
 import type { AlterCluster } from '@tdnode/sql';
 import { commit, requireLevel, requireSuperRight, type Context } from '../context.ts';
 import { notReady } from '../sdb/refusals.ts';
+import { levelOfSetting } from './settings-keeper.ts';
 import { showSettings } from './show-settings.ts';
 
 const POLL_MS = 20;
@@ -34,7 +34,7 @@ export async function alterCluster(
   requireSuperRight(context, session);
   requireLevel(context, Level.clusterSettings, 'alter cluster');
   const name = requireSettingName(statement.name);
-  if (isOverridable(name)) requireLevel(context, Level.clientDefaults, `alter cluster ${name}`);
+  requireLevel(context, levelOfSetting(name), `alter cluster ${name}`);
   requireUnit(name, statement.value);
   const stored = cluster.settings.current()?.find((one) => one.name === name);
   if (stored === undefined) throw notReady('the cluster settings are not stored yet');

@@ -36,12 +36,14 @@ export class SettingsKeeper {
     this.#context = context;
   }
 
-  /** The settings of a new cluster, if its level allows them. A cluster without any was upgraded. */
-  foundingRecords(): SdbRecord[] {
+  /**
+   * The settings of a new cluster, if its level allows them. A cluster without any was upgraded.
+   * `maxLevel` is the level that it gets with its founder's first report.
+   */
+  foundingRecords(maxLevel: number): SdbRecord[] {
     const { sdb, dnode, settingsHost } = this.#context;
     if (settingsHost === undefined || levelInForce(sdb.state) < Level.clusterSettings) return [];
-    const file = settingsHost.file.map((setting) => this.#storable(setting));
-    return [this.recordOf(file.map((setting) => fromFile(setting, dnode.id)))];
+    return [this.recordOf(this.#storableFile(maxLevel).map((setting) => fromFile(setting, dnode.id)))];
   }
 
   /** Starts a leadership term. A single server applies its edited file here, before it serves. */
@@ -138,13 +140,12 @@ export class SettingsKeeper {
   }
 
   #changesFromFiles(): StoredSetting[] {
-    const { sdb, dnode, settingsHost } = this.#context;
+    const { sdb, dnode } = this.#context;
     const members = this.members();
     const mnodes = [...sdb.state.mnodes.keys()];
     const byName = new Map(sdb.state.settings?.values.map((one) => [one.name, one]));
     const edits: StoredSetting[] = [];
-    for (const written of settingsHost?.file ?? []) {
-      const { name, value } = this.#storable(written);
+    for (const { name, value, isStandIn } of this.#storableFile(levelInForce(sdb.state))) {
       if (isOverridable(name)) continue;
       // The files that released versions read: all for the parameters that had to match, and
       // otherwise those beside an mnode.
@@ -158,7 +159,7 @@ export class SettingsKeeper {
       }
       if (stored?.fileValue === value) continue;
       // Until the level is raised, the stored default stays, so that all releases agree on it.
-      if (stored !== undefined && value !== written.value) continue;
+      if (stored !== undefined && isStandIn) continue;
       const kept = VALUES_AFTER_UPGRADE.get(name);
       if (stored === undefined && kept !== undefined) {
         edits.push({ name, value: kept, origin: 'upgrade', ...own });
@@ -173,13 +174,21 @@ export class SettingsKeeper {
     return edits;
   }
 
-  /** Releases below `Level.unsetSettings` cannot read `UNSET`, so they get the value in effect. */
-  #storable(setting: SettingValue): SettingValue {
-    const { name, value } = setting;
-    if (value !== UNSET || levelInForce(this.#context.sdb.state) >= Level.unsetSettings)
-      return setting;
-    return { name, value: this.localValue(name as ParameterName)! };
+  /** This dnode's file, as all releases with that level can read it. The value in effect stands in for `UNSET`. */
+  #storableFile(level: number): (SettingValue & { readonly isStandIn: boolean })[] {
+    return (this.#context.settingsHost?.file ?? [])
+      .filter(({ name }) => level >= levelOfSetting(name))
+      .map(({ name, value }) => {
+        const isStandIn = value === UNSET && level < Level.unsetSettings;
+        return { name, value: isStandIn ? this.localValue(name as ParameterName)! : value, isStandIn };
+      });
   }
+}
+
+/** The level from which a setting may be stored. An earlier release could not read its saved copy again. */
+export function levelOfSetting(name: string): number {
+  if (name === 'driverDialect' || name === 'defaultPasswordFrom') return Level.unsetSettings;
+  return isOverridable(name) ? Level.clientDefaults : Level.clusterSettings;
 }
 
 /** Whether a setting has its value from a file that still decides it. */

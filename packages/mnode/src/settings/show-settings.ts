@@ -32,8 +32,11 @@ export function showSettings(context: Context, only?: ParameterName): AdminResul
     const setting = stored?.find((one) => one.name === name);
     const byDefault = String(parameters[name].default);
     const own = keeper.fileValue(context.dnode.id, name) ?? byDefault;
-    const value = setting?.value ?? (isOverridable(name) ? keeper.localValue(name) : own) ?? own;
-    const origin = setting?.origin ?? (value === own ? 'taos.cfg' : 'alter cluster');
+    const isImplied = name === 'driverDialect';
+    const unstored = isOverridable(name) || isImplied ? keeper.localValue(name) : own;
+    const value = setting?.value ?? unstored ?? own;
+    const overrider = isImplied ? 'upgrade' : 'alter cluster';
+    const origin = setting?.origin ?? (value === own ? 'taos.cfg' : overrider);
     const isDefault = origin === 'taos.cfg' && (value === byDefault || value === UNSET);
     const differing = members.filter((id) => (keeper.fileValue(id, name) ?? value) !== value);
     const { unit = '' } = parameters[name];

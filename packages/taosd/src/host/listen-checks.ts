@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, isIPv4, type AddressInfo } from 'node:net';
 import { listenAddress, systemCodeOf, type Config } from '@tdnode/common';
 import { StartupError, reasonOf } from '@tdnode/server';
-import { isLoopback, resolveFqdn } from './startup-checks.ts';
+import { resolveFqdn } from './startup-checks.ts';
 
 const EVERY_ADDRESS = '::';
 const EVERY_IPV4_ADDRESS = '0.0.0.0';

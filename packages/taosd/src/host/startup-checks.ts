@@ -98,7 +98,7 @@ export async function resolveFqdn(fqdn: string): Promise<string[]> {
 }
 
 /** Whether only this host can reach an IP address. */
-export function isLoopback(address: string): boolean {
+function isLoopback(address: string): boolean {
   return address === '::1' || address.startsWith('127.');
 }
 

@@ -19,7 +19,6 @@ let db: Connection;
 beforeAll(async () => {
   taosd = await startTaosd({
     ...certificate,
-    restDefaultPassword: 0,
     httpWorkers: 2,
   });
   db = await connect(`${taosd.rest}/d`);
@@ -74,7 +73,7 @@ test.each(['', '/write', '/overwrite', '/import', '/hello'])(
       return json(response);
     };
     expect(await answerTo({}, null)).toMatchObject({ code: ErrorCode.HTTP_NO_AUTH_INFO });
-    // With this header a client is not local, so `restDefaultPassword` applies.
+    // With this header a client is not local, so it cannot use the default password.
     expect(await answerTo({ via: 'proxy' })).toMatchObject({ code: ErrorCode.RPC_AUTH_FAILURE });
     const form = { 'sec-fetch-mode': 'navigate', 'sec-fetch-site': 'cross-site' };
     expect(await answerTo(form)).toMatchObject({ code: ErrorCode.MND_NO_RIGHTS });
