@@ -15,7 +15,10 @@ test.each([
 ] as const)('%s in dialect %i keeps 365 days', async (options, dialect) => {
   const { server, run, column } = await openSite('days 1 keep 1000');
   await run('insert into a (ts, v) values (now - 400d, -1) (now - 360d, 0)');
-  await server.coordinator.execute(Buffer.from(`alter database d ${options}`), { ...LOGIN, dialect });
+  await server.coordinator.execute(Buffer.from(`alter database d ${options}`), {
+    ...LOGIN,
+    dialect,
+  });
   expect(await column('select v from a')).toEqual([0, 1]);
 });
 

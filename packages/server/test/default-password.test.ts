@@ -35,7 +35,10 @@ test.each([
   '/metrics',
 ])('%s refuses another host with a status that is retried, and both remedies', async (path) => {
   const method = path === '/metrics' ? 'GET' : 'POST';
-  const response = await fetch(`${dnode.rest}${path}`, { method, headers: { ...ROOT, ...PROXIED } });
+  const response = await fetch(`${dnode.rest}${path}`, {
+    method,
+    headers: { ...ROOT, ...PROXIED },
+  });
   expect(response.status).toBe(503);
   expect(await response.text()).toMatch(/192\.0\.2\.7.*alter user root pass.*defaultPasswordFrom/u);
 });
@@ -71,7 +74,13 @@ test("a login in the URL of a browser's request without an origin is refused", a
 test('a listed network is accepted behind a proxy, unless a forged address hides another', async () => {
   await sql(dnode, "alter cluster defaultPasswordFrom '192.0.2.0/24, 2001:db8::1'");
   const statuses = [];
-  for (const clients of ['192.0.2.7', '2001:db8::1', '198.51.100.1', '192.0.2.7, 198.51.100.1', '127.0.0.1'])
+  for (const clients of [
+    '192.0.2.7',
+    '2001:db8::1',
+    '198.51.100.1',
+    '192.0.2.7, 198.51.100.1',
+    '127.0.0.1',
+  ])
     statuses.push(await statusOf({ 'x-forwarded-for': clients }));
   expect(statuses).toEqual([200, 200, 503, 503, 503]);
   expect(await statusOf({ via: 'proxy' })).toBe(503);
@@ -79,9 +88,14 @@ test('a listed network is accepted behind a proxy, unless a forged address hides
   expect(await statusOf(PROXIED)).toBe(503);
 });
 
-test.each(['lan', '10.1', '10.0.0.0/33', '10.0.0.0/8,', '010.0.0.1'])('%s is no network', async (list) => {
-  expect(await refusal(dnode, `alter cluster defaultPasswordFrom '${list}'`)).toContain('IP addresses');
-});
+test.each(['lan', '10.1', '10.0.0.0/33', '10.0.0.0/8,', '010.0.0.1'])(
+  '%s is no network',
+  async (list) => {
+    expect(await refusal(dnode, `alter cluster defaultPasswordFrom '${list}'`)).toContain(
+      'IP addresses',
+    );
+  },
+);
 
 test('any other password works from everywhere, and the former default is then simply wrong', async () => {
   await sql(dnode, "alter user root pass 'changed'");

@@ -38,7 +38,9 @@ async function defaultsOf(dnode: LocalDnode) {
 }
 
 async function settingOf(dnode: LocalDnode, name: string) {
-  const [, value, , origin] = (await sql(dnode, 'show cluster settings')).find(([one]) => one === name)!;
+  const [, value, , origin] = (await sql(dnode, 'show cluster settings')).find(
+    ([one]) => one === name,
+  )!;
   return [value, origin];
 }
 

@@ -249,7 +249,10 @@ test.each([ErrorCode.WAL_APP_ERROR, ErrorCode.VND_APP_ERROR])(
   'after error %i, rows without an id are not resent, but the next ones go to another replica',
   async (code) => {
     const failure = new TaosError(code);
-    const { router, asked } = routerOf({ 1: [failure, failure] }, [[1, 2, 3]], { ...WITHOUT_IDS, local: true });
+    const { router, asked } = routerOf({ 1: [failure, failure] }, [[1, 2, 3]], {
+      ...WITHOUT_IDS,
+      local: true,
+    });
     await expect(router.vnodes.write(VG, 'submit', new Uint8Array(8))).rejects.toBe(failure);
     await router.vnodes.write(VG, 'submit', new Uint8Array(8));
     expect(asked).toEqual([1, 2]);

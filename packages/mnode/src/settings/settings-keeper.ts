@@ -43,7 +43,9 @@ export class SettingsKeeper {
   foundingRecords(maxLevel: number): SdbRecord[] {
     const { sdb, dnode, settingsHost } = this.#context;
     if (settingsHost === undefined || levelInForce(sdb.state) < Level.clusterSettings) return [];
-    return [this.recordOf(this.#storableFile(maxLevel).map((setting) => fromFile(setting, dnode.id)))];
+    return [
+      this.recordOf(this.#storableFile(maxLevel).map((setting) => fromFile(setting, dnode.id))),
+    ];
   }
 
   /** Starts a leadership term. A single server applies its edited file here, before it serves. */
@@ -180,7 +182,11 @@ export class SettingsKeeper {
       .filter(({ name }) => level >= levelOfSetting(name))
       .map(({ name, value }) => {
         const isStandIn = value === UNSET && level < Level.unsetSettings;
-        return { name, value: isStandIn ? this.localValue(name as ParameterName)! : value, isStandIn };
+        return {
+          name,
+          value: isStandIn ? this.localValue(name as ParameterName)! : value,
+          isStandIn,
+        };
       });
   }
 }

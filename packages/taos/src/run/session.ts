@@ -55,8 +55,6 @@ export interface SessionOptions {
 type Rows = Extract<SqlCallResult, { readonly kind: 'rows' }>;
 type SqlStatement = Extract<Statement, { readonly kind: 'sql' }>;
 
-const DIALECT_ADVICE = ", as in TDengine 2.1. For the manual's examples, run: set dialect 3;";
-
 const NOTICE = `
  Notice: The result shows only the first ${SHOWN_ROWS} rows.
          You can use the \`LIMIT\` clause to get fewer result to show.
@@ -95,8 +93,7 @@ export class Session {
     return this.#guarded('', async () => {
       const dialect = this.#dialect ?? (await server.defaultDialect());
       const name = dialect === undefined ? "the server's default" : dialectName(dialect);
-      const advice = dialect === 2 && this.#dialect === undefined ? DIALECT_ADVICE : '';
-      await screen.write(`SQL dialect: ${name}${advice}\n\n`);
+      await screen.write(`SQL dialect: ${name}\n\n`);
       return 'ok';
     });
   }

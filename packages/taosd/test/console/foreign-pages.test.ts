@@ -31,7 +31,11 @@ test("only the server's own pages can log in", async (context) => {
   const site = http.createServer((_request, response) => response.end('a page'));
   await once(site.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void site.close());
-  const args = ['--no-sandbox', '--no-proxy-server', '--host-resolver-rules=MAP *.example 127.0.0.1'];
+  const args = [
+    '--no-sandbox',
+    '--no-proxy-server',
+    '--host-resolver-rules=MAP *.example 127.0.0.1',
+  ];
   const browser = await chromium.launch({ executablePath: CHROMIUM!, args });
   onTestFinished(() => browser.close());
   const page = await browser.newPage({ bypassCSP: true });
@@ -50,6 +54,8 @@ test("only the server's own pages can log in", async (context) => {
 
   // A request whose response the page cannot read could still change something.
   const blind = `${rebound}/write?db=planted&u=root&p=taosdata`;
-  await page.evaluate(`fetch('${blind}', { method: 'POST', mode: 'no-cors', body: 'm v=1' }).then(() => {})`);
+  await page.evaluate(
+    `fetch('${blind}', { method: 'POST', mode: 'no-cors', body: 'm v=1' }).then(() => {})`,
+  );
   expect(await sql(first, 'show databases')).toEqual([]);
 });

@@ -31,4 +31,6 @@ async function postgres() {
   }
 }
 
-console.log(JSON.stringify({ rest: await rest(), webSocket: await webSocket(), postgres: await postgres() }));
+console.log(
+  JSON.stringify({ rest: await rest(), webSocket: await webSocket(), postgres: await postgres() }),
+);
