@@ -10,17 +10,19 @@ const dnode = await startDnode();
 const { host, port } = new URL(dnode.rest);
 const ROOT = { authorization: `Basic ${btoa('root:taosdata')}` };
 const PROXIED = { 'x-forwarded-for': '192.0.2.7' };
-const BROWSER = { 'accept-language': 'en' };
+const BROWSER = { 'accept-language': 'en', 'user-agent': 'Mozilla/5.0' };
+const NODE = { 'accept-language': '*', 'user-agent': 'node' };
 await sql(dnode, 'create database d');
 
-async function send(path: string, headers: http.OutgoingHttpHeaders, body = 'show users') {
-  const request = http.request(`${dnode.rest}${path}`, { method: 'POST', headers }).end(body);
+async function send(path: string, headers: http.OutgoingHttpHeaders, body?: string) {
+  const method = body === undefined ? 'GET' : 'POST';
+  const request = http.request(`${dnode.rest}${path}`, { method, headers }).end(body);
   const [response] = (await once(request, 'response')) as [http.IncomingMessage];
   return { status: response.statusCode, body: await text(response) };
 }
 
 async function statusOf(headers: http.OutgoingHttpHeaders) {
-  return (await send('/rest/sql', { ...ROOT, ...headers })).status;
+  return (await send('/rest/sql', { ...ROOT, ...headers }, 'show users')).status;
 }
 
 test.each([
@@ -48,7 +50,7 @@ test.each([
   ['a program that uses an alias', { host: `db.example:${port}` }],
   ['the console', { ...BROWSER, origin: `http://${host}`, 'sec-fetch-site': 'same-origin' }],
   ['the console by address', { ...BROWSER, host: `[::1]:${port}`, origin: `http://[::1]:${port}` }],
-  ["the console's GET without TLS", BROWSER],
+  ['the fetch of Node.js with an alias', { ...NODE, host: `db.example:${port}` }],
 ])('%s on this host is accepted', async (_name, headers) => {
   expect(await statusOf(headers)).toBe(200);
 });
@@ -58,17 +60,19 @@ test.each([
   ['another port', { origin: 'http://localhost:3000' }],
   ['a sandboxed page', { origin: 'null' }],
   ['a site whose name leads here', { host: 'page.example', origin: 'http://page.example' }],
-  ['a GET of that site', { ...BROWSER, host: `page.example:${port}` }],
 ])('%s is refused, also from a listed network', async (_name, headers) => {
   await sql(dnode, "alter cluster defaultPasswordFrom '0.0.0.0/0,::/0'");
   onTestFinished(async () => void (await sql(dnode, 'alter cluster reset defaultPasswordFrom')));
   expect(await statusOf(headers)).toBe(503);
 });
 
-test("a login in the URL of a browser's request without an origin is refused", async () => {
-  const path = '/query?q=show+databases&u=root&p=taosdata';
-  expect((await send(path, {}, '')).status).toBe(200);
-  expect((await send(path, BROWSER, '')).status).toBe(503);
+test("a GET, which need not have an origin, is accepted only if it can be no other site's", async () => {
+  const path = '/query?q=show+databases';
+  const withLogin = `${path}&u=root&p=taosdata`;
+  expect((await send(path, { ...ROOT, ...BROWSER })).status).toBe(200);
+  expect((await send(path, { ...ROOT, ...NODE, host: 'page.example' })).status).toBe(503);
+  expect((await send(withLogin, NODE)).status).toBe(200);
+  expect((await send(withLogin, BROWSER)).status).toBe(503);
 });
 
 test('a listed network is accepted behind a proxy, unless a forged address hides another', async () => {
@@ -101,5 +105,5 @@ test('any other password works from everywhere, and the former default is then s
   await sql(dnode, "alter user root pass 'changed'");
   const headers = { ...PROXIED, origin: 'https://page.example' };
   expect(await statusOf({ ...headers, authorization: `Basic ${btoa('root:changed')}` })).toBe(200);
-  expect((await send('/write?db=d', { ...ROOT, ...headers })).status).toBe(401);
+  expect((await send('/write?db=d', { ...ROOT, ...headers }, 'm v=1')).status).toBe(401);
 });

@@ -9,7 +9,8 @@ import { beforeAll, expect, test } from 'vitest';
 import { runTool } from '../../cli/test/local-tools.ts';
 import { LocalShell } from './local-shell.ts';
 
-const dnode = await startDnode();
+// Under this setting, dialects differ in the databases that they create, and rows can be discarded.
+const dnode = await startDnode({ update: 0 });
 const user = new LocalShell(dnode);
 
 async function post(sql: string, accept = 'application/json', route = 'sqlt'): Promise<string> {

@@ -20,7 +20,7 @@ const CHANGE_IT = "change it on one of the cluster's hosts (alter user root pass
 
 /** An HTTP request, or the connection of another protocol. */
 export type LoginSource =
-  | Pick<IncomingMessage, 'socket' | 'headers' | 'httpVersion'>
+  | Pick<IncomingMessage, 'socket' | 'method' | 'headers' | 'httpVersion'>
   | { readonly socket: Socket };
 
 /** What the rule depends on. */
@@ -71,7 +71,7 @@ export class DefaultPasswordRule {
   /** Returns undefined if the client is accepted at once. Otherwise it may reject with DefaultPasswordError. */
   admit(source: LoginSource): Promise<void> | undefined {
     const isHttp = 'headers' in source;
-    if (isHttp && mayBeForeignPage(source.headers, (name) => this.#hostNames().includes(name)))
+    if (isHttp && mayBeForeignPage(source, (name) => this.#hostNames().includes(name)))
       return Promise.reject(foreignPage());
     if (isHttp && isForwarded(source)) return this.#admitForwarded(source);
     if (isLocalPeer(source.socket) || this.#isListed(hostOf(source.socket))) return undefined;

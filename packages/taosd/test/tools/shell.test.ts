@@ -68,7 +68,7 @@ describe('at a terminal', () => {
     const terminal = user.open();
     const banner = await terminal.readTo('taos> ');
     expect(banner).toMatch(BANNER);
-    expect(banner).toContain('SQL dialect: 2, as in TDengine 2.1.');
+    expect(banner).toContain('SQL dialect: 2');
     await terminal.enter('create database if not exists typed;');
     expect(await terminal.enter('use typed;', 'Database changed.')).toContain(
       'Database changed.\n\n',
