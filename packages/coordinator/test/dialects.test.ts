@@ -74,6 +74,18 @@ test('tz applies to literals, day windows and CSV', async () => {
   expect(await csv.text()).toContain('2023-11-14T00:00:00.000-05:00,1');
 });
 
+test.each(['text/csv', 'application/vnd.apache.arrow.stream'])(
+  '%s refuses bytes that are not UTF-8, and takes them as VARBINARY',
+  async (accept) => {
+    const textOf = async (select: string): Promise<string> =>
+      (await post('/rest/sql', select, ROOT, { accept })).text();
+    const bytes = `select cast(cast('\\\\x41ff' as varbinary) as binary(4)) as s`;
+    expect(await textOf(bytes)).toContain('s has a value that is not UTF-8');
+    const exact = await textOf(`select cast(s as varbinary) from (${bytes})`);
+    expect(exact).toContain(accept === 'text/csv' ? '\\x41FF' : 'A\uFFFD');
+  },
+);
+
 test('databases of dialect 3 merge updates, and their definition holds in both dialects', async () => {
   await run('create database merged keep 36500');
   await run('create table merged.t (ts timestamp, a int, b int)');

@@ -2,6 +2,7 @@ import type { Batch, Precision } from '@tdnode/common';
 import { csvHeader } from '../formats/json/csv-format.ts';
 import { JSON_TYPE, resultPrefix, resultPrefix3, resultSuffix } from '../formats/json/envelope.ts';
 import { RowEncoder, type RowSyntax } from '../formats/json/row-encoder.ts';
+import { requireUtf8 } from '../formats/require-utf8.ts';
 import type { RowFormat, RowsResult, TimeOptions } from '../formats/row-format.ts';
 
 /** Formats that are free for reuse, by their columns: the runs of a cached plan share that array. */
@@ -45,6 +46,7 @@ export class TextRows implements RowFormat {
   }
 
   begin(batch: Batch): void {
+    if (this.#syntax === 'csv') requireUtf8(this.#columns, batch);
     this.#encoder.begin(batch);
   }
 

@@ -47,18 +47,7 @@ const cases: readonly (readonly [string, SqlType, Vector, unknown[]])[] = [
     [Uint8Array.of(0xff), null, Uint8Array.of()],
   ],
   ['Utf8', SqlType.NCHAR, text(Buffer.from('é'), [2, 2, 2], 2), ['é', null, '']],
-  [
-    'Utf8',
-    SqlType.BINARY,
-    text(Uint8Array.of(0x41, 0xff, 0x42), [2, 3, 3], 4),
-    ['A\ufffd', 'B', null],
-  ],
-  [
-    'Utf8',
-    SqlType.BINARY,
-    text(Uint8Array.of(0xe4, 0xb8, 0xad), [1, 3, 3], 4),
-    ['\ufffd', '\ufffd\ufffd', null],
-  ],
+  ['Utf8', SqlType.BINARY, text(Buffer.from('AéB'), [3, 4, 4], 4), ['Aé', 'B', null]],
 ];
 
 test('round-trips every type, including NULL', () => {
@@ -77,4 +66,13 @@ test('round-trips every type, including NULL', () => {
   expect(table.schema.fields.map(({ type }) => String(type))).toEqual(cases.map(([name]) => name));
   for (const [i, [name, , , values]] of cases.entries())
     expect([...table.getChildAt(i)!], name).toEqual([...values, ...values]);
+});
+
+test.each([
+  ['an invalid byte', text(Uint8Array.of(0x41, 0xff, 0x42), [2, 3, 3], 4)],
+  ['a character that is split between two values', text(Buffer.from('中'), [1, 3, 3], 4)],
+])('refuses %s', (_, vector) => {
+  const columns = [{ name: 's', type: SqlType.BINARY, bytes: 8 }];
+  const format = new ArrowRows({ kind: 'rows', columns, precision: 'ms', batches: [] });
+  expect(() => format.begin({ rows: 3, columns: [vector] })).toThrow('not UTF-8');
 });

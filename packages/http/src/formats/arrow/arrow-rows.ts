@@ -1,4 +1,5 @@
 import type { Batch } from '@tdnode/common';
+import { requireUtf8 } from '../require-utf8.ts';
 import type { RowFormat, RowsResult } from '../row-format.ts';
 import { columnBytes } from './column-bytes.ts';
 import { batchMessage, schemaMessage, type ArrowColumn } from './metadata.ts';
@@ -27,10 +28,12 @@ export class ArrowRows implements RowFormat {
     this.prefix = schemaMessage(this.#columns);
   }
 
-  begin({ rows, columns }: Batch): void {
+  begin(batch: Batch): void {
+    const { rows, columns } = batch;
     this.#parts = [];
     this.#bytes = 0;
     if (rows === 0) return;
+    requireUtf8(this.#columns, batch);
     const data = this.#columns.map(({ type }, i) => columnBytes(columns[i]!, rows, type));
     const body = data.flatMap(({ buffers }) => buffers);
     let offset = 0;

@@ -1,7 +1,6 @@
 /**
  * Converts vectors to the buffers of Arrow's columnar format: validity bitmap, offsets and values.
  */
-import { isUtf8 } from 'node:buffer';
 import {
   SqlType,
   isNullString,
@@ -24,7 +23,7 @@ export interface ColumnBytes {
 
 /** Returns the Arrow buffers for a column of `type`. */
 export function columnBytes(vector: Vector, rows: number, type: SqlType): ColumnBytes {
-  if (vector.kind === 'str') return stringColumnBytes(vector, rows, type);
+  if (vector.kind === 'str') return stringColumnBytes(vector, rows);
   const isMissing = vector.kind === 'f64' ? missingNumber(vector) : missingInteger(vector);
   const bits = new Uint8Array((rows + 7) >> 3);
   let nullCount = 0;
@@ -92,12 +91,10 @@ function toInt64Words(values: Float64Array): Uint32Array {
   return words;
 }
 
-function stringColumnBytes(vector: StrVector, rows: number, type: SqlType): ColumnBytes {
+function stringColumnBytes(vector: StrVector, rows: number): ColumnBytes {
   const first = vector.offsets[0]!;
   const last = vector.offsets[rows]!;
   const bytes = vector.bytes.subarray(first, last);
-  if (type !== SqlType.VARBINARY && !(isUtf8(bytes) && beginsAtCharacters(vector, rows)))
-    return stringColumnBytes(toValidUtf8(vector, rows), rows, type);
   const offsets = Int32Array.from(vector.offsets.subarray(0, rows + 1), (offset) => offset - first);
   const bits = new Uint8Array((rows + 7) >> 3);
   let nullCount = 0;
@@ -105,28 +102,6 @@ function stringColumnBytes(vector: StrVector, rows: number, type: SqlType): Colu
     if (isNullString(vector, row)) nullCount++;
     else bits[row >> 3]! |= 1 << (row & 7);
   return { nullCount, buffers: [bits, bytesOf(offsets), bytes] };
-}
-
-/** Whether no value begins with a continuation byte, which could complete the previous value's character. */
-function beginsAtCharacters({ offsets, bytes }: StrVector, rows: number): boolean {
-  const end = offsets[rows]!;
-  for (let row = 1; row < rows && offsets[row]! < end; row++)
-    if ((bytes[offsets[row]!]! & 0xc0) === 0x80) return false;
-  return true;
-}
-
-/**
- * Replaces invalid UTF-8 with U+FFFD: BINARY may hold any bytes, but Arrow strings must be valid.
- */
-function toValidUtf8(vector: StrVector, rows: number): StrVector {
-  const offsets = new Uint32Array(rows + 1);
-  const parts = Array.from({ length: rows }, (_, row) => {
-    const part = vector.bytes.subarray(vector.offsets[row], vector.offsets[row + 1]);
-    const text = isUtf8(part) ? part : Buffer.from(Buffer.from(part).toString());
-    offsets[row + 1] = offsets[row]! + text.length;
-    return text;
-  });
-  return { ...vector, offsets, bytes: Buffer.concat(parts) };
 }
 
 function bytesOf({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array {

@@ -156,7 +156,7 @@ function written(syntax: 'json3' | 'csv', form: 'local' | 'rfc3339', zone: strin
   const encoder = new RowEncoder(heads, 'ms', { form, zone: timeZone(zone) }, syntax);
   const times = f64Vector(Float64Array.of(1_609_459_200_000, 0, Number.NaN, 1));
   const words = f64Vector(Float64Array.of(1, 0, Number.NaN, 1));
-  const texts = strings(['a "b",\r\n', '', null, Uint8Array.of(0x41, 0xff)]);
+  const texts = strings(['a "b",\r\n', '', null, 'Aé']);
   encoder.begin({ rows: 4, columns: [times, words, texts] });
   const out = new Uint8Array(4096);
   return Buffer.from(out.subarray(0, encoder.encode(out, 0, 4))).toString();
@@ -164,7 +164,7 @@ function written(syntax: 'json3' | 'csv', form: 'local' | 'rfc3339', zone: strin
 
 test('CSV quotes only where needed and distinguishes an empty string from NULL', () =>
   expect(written('csv', 'local', 'UTC')).toBe(
-    '2021-01-01 00:00:00.000,true,"a ""b"",\r\n"\r\n1970-01-01 00:00:00.000,false,""\r\n,,\r\n1970-01-01 00:00:00.001,true,A\ufffd\r\n',
+    '2021-01-01 00:00:00.000,true,"a ""b"",\r\n"\r\n1970-01-01 00:00:00.000,false,""\r\n,,\r\n1970-01-01 00:00:00.001,true,Aé\r\n',
   ));
 
 test('the TDengine 3 format has true and false for BOOL, and RFC 3339 timestamps', () => {
