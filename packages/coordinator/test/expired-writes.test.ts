@@ -1,5 +1,6 @@
 /** Rows that are older than their supertable's `keep`, and second points at one time. */
-import { MS_PER_DAY } from '@tdnode/common';
+import { connect } from '@tdnode/client';
+import { ErrorCode, MS_PER_DAY } from '@tdnode/common';
 import { openWithTables } from '@tdnode/testcluster';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
@@ -25,31 +26,49 @@ async function open(options = '') {
   return { server, warningOf };
 }
 
-test('an insert stores them with a warning, which follows the keep', async () => {
+test('an insert fails as a whole, until the keep is raised', async () => {
   const { server, warningOf } = await open('vgroups 2');
-  expect(await warningOf(`insert into b (ts, v) ${ROWS}`)).toBeUndefined();
   await server.sql('create table n (ts timestamp, v int)');
+  await server.sql(`insert into n ${ROWS}`);
   await server.sql('alter stable m keep 30');
-  expect(await warningOf(`insert into a (ts, v) ${ROWS} b (ts, v) ${ROWS} n ${ROWS}`)).toMatch(
-    /^4 row\(s\) are older than the 30 days that d\.m keeps/,
-  );
-  expect(await warningOf('insert into a (ts, v) select ts + 1s, v from n')).toMatch(/^2 row/);
+  await expect(warningOf(`insert into a (ts, v) ${ROWS} b (ts, v) ${ROWS}`)).rejects.toMatchObject({
+    code: ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE,
+    detail: expect.stringMatching(/^4 row\(s\) are older than the 30 days that d\.m keeps.*raise/),
+  });
+  await expect(warningOf('insert into a (ts, v) select ts + 1s, v from n')).rejects.toMatchObject({
+    code: ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE,
+  });
   expect(await warningOf(`insert into a (ts, v) values (${ago(29)}, 1)`)).toBeUndefined();
 
   await server.sql('alter stable m keep 365');
   expect(await warningOf(`insert into a (ts, v) ${ROWS}`)).toBeUndefined();
   await server.advanceUntil(1000, async () => {
-    expect(await server.sql('select count(*) from a')).toEqual([[7]]);
+    expect(await server.sql('select count(*) from m')).toEqual([[4]]);
   });
 });
 
-test('missing_history refuses the whole statement', async () => {
+test('an insert may have the rows that a rollup keeps', async () => {
+  const { server, warningOf } = await open();
+  await server.sql('alter stable m keep 30');
+  await server.sql('create tsma daily on m function(max(v)) interval(1d) keep 70');
+  expect(await warningOf(`insert into a (ts, v) values (${ago(60)}, 1)`)).toBeUndefined();
+  await expect(warningOf(`insert into a (ts, v) ${ROWS}`)).rejects.toThrow('out of range');
+});
+
+test("a client's writer is told which rows are refused", async () => {
   const { server } = await open();
   await server.sql('alter stable m keep 30');
-  const insert = `insert into a (ts, v) ${ROWS}`;
-  await server.sql('alter user root missing_history error');
-  await expect(server.sql(insert)).rejects.toThrow('history is missing');
-  expect(await server.sql('select ts from a')).toEqual([]);
+  const db = await connect(server.dnode.rest);
+  onTestFinished(() => db.close());
+  const refused: unknown[] = [];
+  const writer = await db.writer('d.a', { onRefused: (rows) => void refused.push(rows) });
+  await writer.write({ ts: new Date(ago(60)), v: 1 });
+  await writer.write({ ts: new Date(ago(2)), v: 2 });
+  await writer.close();
+  expect(refused).toHaveLength(1);
+  await server.sql('alter stable m keep 365');
+  await server.advance(5000);
+  expect(await server.sql('select v from a')).toEqual([[2]]);
 });
 
 test('points are refused one by one, unless a rollup or continuous query reads them', async () => {

@@ -52,7 +52,7 @@ test.each([
   expect(await client.request('query', { sql: LACKING })).toMatchObject(response);
 });
 
-test("over PostgreSQL's protocol, also for an insert", async () => {
+test("over PostgreSQL's protocol", async () => {
   const client = new pg.Client({ connectionString: dnode.postgresUrl() });
   await client.connect();
   onTestFinished(() => client.end());
@@ -60,15 +60,10 @@ test("over PostgreSQL's protocol, also for an insert", async () => {
   client.on('notice', ({ message }) => notices.push(message));
   const lacking = 'select min("value") from d.up';
   await client.query(lacking);
-  await client.query('create stable d.brief (ts timestamp, v int) tags (g int) keep 5');
-  await client.query('create table d.b using d.brief tags (1)');
-  const insert = "insert into d.b values (now() - interval '9 days', 1)";
-  await client.query(insert);
-  expect(notices).toEqual([INCOMPLETE, expect.stringContaining('older than the 5 days')]);
+  expect(notices).toEqual([INCOMPLETE]);
 
   await client.query('set missing_history = error');
   await expect(client.query(lacking)).rejects.toThrow('missing_history is error');
-  await expect(client.query(insert)).rejects.toThrow('missing_history is error');
 });
 
 test('remote read fails for a user who wants errors', async () => {

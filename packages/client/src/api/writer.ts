@@ -138,6 +138,7 @@ export class BatchWriter implements Writer {
         sets: [batch.toRowSet()],
         isPartial: true,
         isChildrenOnly: true,
+        refusesExpired: true,
         listsRefused,
       };
       this.#acknowledge(await this.#host.client.writeRows(write, { isRepeatable: true }), batch);

@@ -16,6 +16,7 @@ import {
   MAX_SQL_BYTES,
   MAX_SQL_REQUEST_BYTES,
   REFUSED_ROWS_HEADER,
+  REFUSES_EXPIRED_HEADER,
   ROW_IMPORT_PATH,
   ROW_OVERWRITE_PATH,
   ROW_WRITE_PATH,
@@ -257,6 +258,7 @@ export class SqlClient {
     const headers = {
       ...(write.isChildrenOnly === true && { [CHILDREN_ONLY_HEADER]: '1' }),
       ...(write.listsRefused === true && { [REFUSED_ROWS_HEADER]: '1' }),
+      ...(write.refusesExpired === true && { [REFUSES_EXPIRED_HEADER]: '1' }),
     };
     const request = { path, headers, body: encode(rowWrite, write), signal: settings.signal };
     return this.#retry(settings, async (endPoint) =>

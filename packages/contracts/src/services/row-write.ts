@@ -36,6 +36,9 @@ export const ROW_IMPORT_PATH = '/rpc/sql/import';
 /** The request header for `RowWrite.isChildrenOnly`. Releases before 0.4.0 ignore it. */
 export const CHILDREN_ONLY_HEADER = 'x-taos-children-only';
 
+/** The request header for `RowWrite.refusesExpired`. Releases before 0.8.0 ignore it. */
+export const REFUSES_EXPIRED_HEADER = 'x-taos-refuses-expired';
+
 /**
  * In a request, it asks for `RowWrite.listsRefused`. In a response, it says that the body is
  * `rowsWrittenWithList`. Releases before 0.5.0 ignore it.
@@ -121,7 +124,9 @@ export interface RowWrite<Tag = TagValue>
   readonly checksNewNames?: boolean;
   /** Whether the result has `refusedRows`. */
   readonly listsRefused?: boolean;
-  /** Also refuses the rows that are older than their supertable's `keep`, and returns `imported`. */
+  /** Whether a partial write refuses the rows that are older than their supertable's `keep`. Any other fails for them. */
+  readonly refusesExpired?: boolean;
+  /** Whether the result has `imported`. */
   readonly isImport?: boolean;
   /** For a pipe, the id of the database that the rows come from. The write ends once they are final. */
   readonly copiedFrom?: number;

@@ -85,7 +85,7 @@ class InsertSource implements WriteSource<Inserted> {
     this.#session = session;
     this.#mayWrite = mayWrite;
     this.#nowMs = environment.clock.now();
-    this.oldRows = new OldRows(environment, session);
+    this.oldRows = new OldRows(environment, session, 'refused');
   }
 
   next({ storedTables, storedRows }: Progress): readonly VgroupSubmit[] | Promise<void> {

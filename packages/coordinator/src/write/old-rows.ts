@@ -1,6 +1,8 @@
 import {
   Account,
+  ErrorCode,
   MS_PER_DAY,
+  TaosError,
   newOwner,
   readSubmit,
   someSubmitGroup,
@@ -31,20 +33,28 @@ const YOUNG_DAYS = 1;
 const LIMITED_YOUNG_DAYS = 60_000 / MS_PER_DAY;
 
 /**
- * Warns one write about its rows that no query will count: those older than their supertable's
- * `keep`, and those in a window that a rollup can no longer change. The rows are stored all the
- * same, as released programs expect. If the client has asked for an error instead
- * (`missing_history`), that is thrown before any row is sent.
+ * What becomes of rows that are older than their supertable's `keep`. They are `stored` for a writer
+ * that may create their rollup afterwards, as a restore does.
+ */
+export type ExpiredRowsAre = 'refused' | 'stored';
+
+/**
+ * Finds the rows of one write that no query will count: those older than their supertable's `keep`,
+ * and those in a window that a rollup can no longer change. The latter are stored with a warning,
+ * unless the client has asked for an error (`missing_history`). Errors are thrown before any row is
+ * sent.
  */
 export class OldRows {
   readonly #environment: OldRowEnvironment;
   readonly #session: Session;
+  readonly #expiredRowsAre: ExpiredRowsAre;
   #expiredWarning: string | undefined;
   #lateWarning: string | undefined;
 
-  constructor(environment: OldRowEnvironment, session: Session) {
+  constructor(environment: OldRowEnvironment, session: Session, expiredRowsAre: ExpiredRowsAre) {
     this.#environment = environment;
     this.#session = session;
+    this.#expiredRowsAre = expiredRowsAre;
   }
 
   /** Whether these payloads need `inspect`. */
@@ -72,10 +82,11 @@ export class OldRows {
       }),
     );
     const expired = await this.#findExpired(groups);
+    if (expired !== undefined && this.#expiredRowsAre === 'refused')
+      throw new TaosError(ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE, undefined, { detail: expired });
     const late = await this.#findLate(groups);
     // A retry has only the rows that are not stored yet, so the first warning of a kind stays.
-    if (expired !== undefined)
-      this.#expiredWarning ??= await warnOrRefuse(expired, this.#session, mnode);
+    this.#expiredWarning ??= expired;
     if (late !== undefined) this.#lateWarning ??= await warnOrRefuse(late, this.#session, mnode);
   }
 
@@ -86,7 +97,7 @@ export class OldRows {
   }
 
   /**
-   * Returns the warning for the first supertable with expired rows that no rollup or continuous
+   * Returns the message for the first supertable with expired rows that no rollup or continuous
    * query will read either.
    */
   async #findExpired(groups: readonly WrittenGroup[]): Promise<string | undefined> {
@@ -100,12 +111,12 @@ export class OldRows {
       if (group.tsMin >= this.#timeAgo(keepDays, precision)) continue;
       asked.add(schemaUid);
       const days = await mnode.feed.usefulDays({ db, schemaUid });
-      // No warning is needed: rows older than the database's own `keep` are refused anyway.
+      // Rows older than the database's own `keep` are refused by their vnode.
       if (days >= keep[2]) continue;
       const own = groups.filter((one) => one.table.schemaUid === schemaUid);
       const rows = countBefore(own, this.#timeAgo(days, precision));
       if (rows > 0)
-        return `${rows} row(s) are older than the ${days} days that ${db}.${stableName} keeps, so no query returns them; raise its keep to get them`;
+        return `${rows} row(s) are older than the ${days} days that ${db}.${stableName} keeps, so no query would return them: raise its keep, or create a rollup that keeps that time`;
     }
     return undefined;
   }

@@ -23,6 +23,7 @@ import {
   MAX_ROW_WRITE_BYTES,
   MAX_SQL_REQUEST_BYTES,
   REFUSED_ROWS_HEADER,
+  REFUSES_EXPIRED_HEADER,
   ROW_IMPORT_PATH,
   ROW_OVERWRITE_PATH,
   ROW_WRITE_PATH,
@@ -230,12 +231,21 @@ async function serveWrite(
   const { user } = await logIn();
   const isChildrenOnly = request.headers[CHILDREN_ONLY_HEADER] === '1';
   const listsRefused = request.headers[REFUSED_ROWS_HEADER] === '1';
+  const refusesExpired = request.headers[REFUSES_EXPIRED_HEADER] === '1';
   const written = await withBody({ user, maxBytes: MAX_ROW_WRITE_BYTES }, (body) => {
     const write = decode(rowWrite, body);
     // taosdump creates tables in writes without rows, and must restore whatever names a dump has.
     const checksNewNames = write.sets.some(({ batch }) => batch.rows > 0);
     return service.writeRows(
-      { ...write, rule, isChildrenOnly, listsRefused, checksNewNames, countsDiscarded: true },
+      {
+        ...write,
+        rule,
+        isChildrenOnly,
+        listsRefused,
+        refusesExpired,
+        checksNewNames,
+        countsDiscarded: true,
+      },
       { user, signal: gone.signal },
     );
   });
@@ -268,6 +278,7 @@ function writeOf({ set, rule, isByTags, omitted }: RowImport): RowWrite {
     rule,
     isPartial: true,
     isImport: true,
+    refusesExpired: true,
     isChildrenOnly: true,
     checksNewNames: true,
     countsDiscarded: true,

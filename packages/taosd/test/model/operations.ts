@@ -116,7 +116,7 @@ export async function insert(
   const pad = dice.oneIn(4) ? 'x'.repeat(PAD_BYTES) : null;
   const clauses = tables.map((table, i) => {
     const columns = dice.subset(usable(st.columns));
-    const age = dice.oneIn(8) && !st.db.mayExpire ? 'old' : 'recent';
+    const age = dice.oneIn(8) && !st.db.mayExpire && !st.mayExpire ? 'old' : 'recent';
     const times = Array.from({ length: 1 + dice.below(8) }, () =>
       model.timestamp(client.id, age, model.nextId()),
     );

@@ -16,8 +16,8 @@ export async function usefulDaysOf(
 
 /**
  * Refuses the rows of one request that are older than their supertable's `keep`, unless a rollup or
- * a continuous query reads them. It is used for schemaless points and imported files, where the
- * request's other rows are still stored.
+ * a continuous query reads them. It is used for schemaless points, imported files and clients'
+ * writers, where the request's other rows are still stored.
  */
 export class ExpiredRows {
   readonly #nowMs: number;

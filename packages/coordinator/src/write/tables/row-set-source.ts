@@ -92,7 +92,7 @@ interface Needs extends InsertNeeds {
 export class RowSetSource implements WriteSource<RowsWritten> {
   readonly #write: RowWrite<TagInput>;
   readonly #environment: RowSetEnvironment;
-  /** For an import. */
+  /** Set if the write `refusesExpired`. */
   readonly #expired: ExpiredRows | undefined;
   #hasMargin = false;
   readonly #ranges = new WeakMap<MeasurementRows, CopiedRange[]>();
@@ -105,7 +105,7 @@ export class RowSetSource implements WriteSource<RowsWritten> {
   constructor(write: RowWrite<TagInput>, environment: RowSetEnvironment) {
     this.#write = write;
     this.#environment = environment;
-    this.#expired = write.isImport === true ? new ExpiredRows(environment.nowMs) : undefined;
+    this.#expired = write.refusesExpired === true ? new ExpiredRows(environment.nowMs) : undefined;
   }
 
   get oldRows(): OldRows | undefined {

@@ -52,8 +52,9 @@ export class RowWriter {
     const { copiedFrom = 0, mode = 'insert' } = write;
     // A partial write stores all rows that it can, so it is never refused for a few.
     const client = write.isPartial ? { ...session, missingHistory: 'warning' as const } : session;
+    const expiredRowsAre = write.isPartial ? 'stored' : 'refused';
     const source = new RowSetSource(write, {
-      oldRows: copiedFrom === 0 ? new OldRows(this.#options, client) : undefined,
+      oldRows: copiedFrom === 0 ? new OldRows(this.#options, client, expiredRowsAre) : undefined,
       cache,
       loader,
       featureLevel: this.#options.featureLevel,
