@@ -13,7 +13,7 @@ const FINGERPRINTS: Record<(typeof Level)[keyof typeof Level], string> = {
   38: 'bf7ff5b27774f290', // released in 0.5.0
   39: 'e8a2af0e46cbc258', // released in 0.6.0
   40: '94a0de5635f7928a', // released in 0.7.0
-  41: '6e38c26cde723cb0',
+  41: '87bbb3a786e5ef95',
 };
 
 test.each([...new Set(Object.values(Level))])('level %i is unchanged', (level) => {

@@ -322,6 +322,12 @@ export const Level = {
   integersAsDoubles: 41,
   /** Vnodes compute `irate` for each series of a group. */
   seriesInstantRates: 41,
+  /** Vnodes compute `stored as`. */
+  storedCasts: 41,
+  /** The states of `rate`, `irate` and variances have all digits of 64-bit integers. */
+  wideStates: 41,
+  /** A query can start a watch on a vnode's tables, or rely on one. */
+  tableWatches: 41,
 } as const;
 
 /** The highest level that this build supports. */

@@ -99,6 +99,8 @@ const functionCall = struct({
   hasExactState: since(Level.exactStates, bool),
   /** The state of a distinct aggregate is binary, and that of an exact percentile may count its values. */
   hasTypedState: since(Level.typedStates, bool),
+  /** The state of a rate or a variance has further columns, for the digits of 64-bit integers that a double lacks. */
+  hasWideState: since(Level.wideStates, bool),
 });
 export type FunctionCall = TypeOf<typeof functionCall>;
 

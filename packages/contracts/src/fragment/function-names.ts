@@ -34,8 +34,8 @@ export const scalarName = nameFrom({
     pg shift, pg sinh, pg split_part, pg sqrt, pg substr, pg tanh, pg time to_char, pg to_hex,
     pg translate, pg trunc, pg width_bucket, pg write, row value`),
   [Level.zonedBuckets]: names(`pg zoned bucket`),
-  // This is also the entry of `integersAsDoubles`.
-  [Level.labelValues]: names(`as double, label_value`),
+  // This is also the entry of `integersAsDoubles` and `storedCasts`.
+  [Level.labelValues]: names(`as double, label_value, stored as`),
 });
 
 /** From this level on, vnodes can compute any expression. */

@@ -120,6 +120,10 @@ const queryOptions = {
   readsExpired: advisory(Level.retentionCutoff, bool),
   /** It reads just these tables, under these names, even if they have been renamed or dropped. */
   tables: advisory(Level.pipeIds, list(struct({ uid: f64, name: string }))),
+  /** Starts a *watch* with this random id. It ends when a table of the vnode is added or changed. */
+  startsWatch: since(Level.tableWatches, f64),
+  /** The query fails with `TDB_TAG_VER_OUT_OF_DATE`, before its first frame, if one of these has ended. */
+  needsWatches: since(Level.tableWatches, list(f64)),
 };
 
 const fragmentValues = struct({ uid: f64, filter: maybe(condition), from: f64, to: f64 });
