@@ -113,9 +113,9 @@ test('a table keeps its name and its results when its tags change', async () => 
     'insert into a (ts, v) values (#3, 2)',
   );
   expect(await lines('select tbname, * from r')).toEqual([
-    '1xy_r_HASH #0 2 7x',
-    '1xy_r_HASH #2 2 7x',
-    '2xy_r_HASH #0 1 8x',
+    '1xy_r_HASH #0 2 7xy',
+    '1xy_r_HASH #2 2 7xy',
+    '2xy_r_HASH #0 1 8xy',
   ]);
 });
 

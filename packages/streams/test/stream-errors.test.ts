@@ -94,3 +94,55 @@ test('dialect 2 subtracts long integers before it rounds', async () => {
   );
   expect(await site.rows('select x from r')).toEqual([[89]]);
 });
+
+test.each([
+  ['tinyint', 'sum(v)', 'TINYINT', [5, 7]],
+  ['float', 'sum(v) * 1e36', 'FLOAT', [expect.any(Number), expect.any(Number)]],
+  ['nchar(2)', 'sum(v)', 'NCHAR(2)', ['5', '7']],
+  ['int', "concat(cast(sum(v) as varchar), if(sum(v) > 99, ' kW', ''))", 'INT', [5, 7]],
+])('a result that does not fit a column of %s fails its window', async (type, x, named, sound) => {
+  const site = await openSite();
+  await site.run(
+    `create stable r (ts timestamp, x ${type}) tags (g int)`,
+    put('a', [0, 5]),
+    put('b', [0, 1000], [1, 7]),
+    streamOf(`select _wstart, ${x} from m partition by g interval(1h)`),
+  );
+  expect((await site.rows('select x from r order by ts')).flat()).toEqual(sound);
+  const error = expect.stringContaining(`does not fit x, which is ${named}`);
+  expect(await site.health()).toEqual({ status: 'failing', error });
+});
+
+test.each(['g * 100 k', 'tbname, g * 100 k'])(
+  'a key that does not fit its tag fails its partition: %s',
+  async (keys) => {
+    const site = await openSite();
+    await site.run(
+      'create stable r (ts timestamp, x bigint) tags (k tinyint)',
+      put('a', [0, 5]),
+      put('b', [0, 7]),
+      streamOf(`select _wstart, sum(v) from m partition by ${keys} interval(1h)`),
+    );
+    await site.restart();
+    await site.run(put('a', [1, 6]));
+    expect(await site.rows('select x, k from r order by ts')).toEqual([
+      [5, 100],
+      [6, 100],
+    ]);
+    const error = expect.stringContaining('does not fit k');
+    expect(await site.health()).toEqual({ status: 'failing', error });
+  },
+);
+
+test('a tag is widened for longer keys, so that their results stay apart', async () => {
+  const site = await openSite();
+  await site.run(
+    'create stable r (ts timestamp, x bigint) tags (s varchar(2))',
+    `insert into a (ts, v, s) values (${hour(0)}, 1, 'ab1') (${hour(0.5)}, 2, 'ab2')`,
+    streamOf('select _wstart, sum(v) from m partition by s interval(1h)'),
+  );
+  expect(await site.rows('select s, x from r order by s')).toEqual([
+    ['ab1', 1],
+    ['ab2', 2],
+  ]);
+});

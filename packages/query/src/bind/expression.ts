@@ -27,8 +27,9 @@ import { isNumeric } from '../functions/types.ts';
 import { conjunctsOf } from '../logical/expr.ts';
 import type { Expr } from '../logical/expr.ts';
 import { MIRRORED, timeConstant } from '../logical/ranges.ts';
-import { castType, textType } from '../scalar/cast.ts';
+import { castType, storedCast, textType } from '../scalar/cast.ts';
 import { literalText } from '../scalar/literals.ts';
+import type { ValueType } from '../scalar/scalar-function.ts';
 import { findScalar } from '../scalar/table.ts';
 import { BIGINT, BOOL, DOUBLE, isNumber, NULL, TIMESTAMP } from '../scalar/value-types.ts';
 import { bindArguments } from './arguments.ts';
@@ -450,7 +451,7 @@ const TYPE_NAMES: ReadonlyMap<string, string> = new Map([
   ['timestamptz', 'timestamp'],
 ]);
 
-function bindCast({ operand, type, length, isTry }: Cast, site: Site): Expr {
+function bindCast({ operand, type, length, isTry, storedIn }: Cast, site: Site): Expr {
   const { exprs } = site.context;
   const shown = bindExpression(operand, site);
   const isToFraction = /^(?:double|float|real)$/u.test(type);
@@ -459,15 +460,26 @@ function bindCast({ operand, type, length, isTry }: Cast, site: Site): Expr {
   const wanted = castType(TYPE_NAMES.get(type) ?? type, length, value);
   if (wanted === undefined)
     throw invalidOperation('invalid parameters', `cast to ${type} is not supported`);
+  const source = castSource(operand, value, wanted, site);
+  if (storedIn !== undefined) {
+    const name = Buffer.from(storedIn);
+    const column = exprs.constant(name, { type: SqlType.BINARY, bytes: name.length });
+    return exprs.call(storedCast.name, [source, column], wanted);
+  }
   const isToNumber = isNumeric(wanted.type) || wanted.type === SqlType.BOOL;
   if (isToNumber && isTextType(value.type) && site.context.dialect.convertsOperands && !isTry)
     return asNumber(value, site.context, wanted);
+  return exprs.call('cast', [source], wanted);
+}
+
+/** What a cast converts: the value, the ticks of a time, or the bytes that a literal spells. */
+function castSource(operand: Expression, value: Expr, wanted: ValueType, { context }: Site): Expr {
   const isTimeAsText = value.type === SqlType.TIMESTAMP && isTextType(wanted.type);
-  if (isTimeAsText && site.context.dialect.castsTimesAsTicks)
-    return exprs.call('cast', [exprs.call('cast', [value], BIGINT)], wanted);
+  if (isTimeAsText && context.dialect.castsTimesAsTicks)
+    return context.exprs.call('cast', [value], BIGINT);
   const isSpelled =
     wanted.type === SqlType.VARBINARY && operand.kind === 'string' && value.kind === 'constant';
-  return exprs.call('cast', [isSpelled ? varbinaryConstant(value, site.context) : value], wanted);
+  return isSpelled ? varbinaryConstant(value, context) : value;
 }
 
 function bindCase({ subject, branches, otherwise }: Case, site: Site): Expr {

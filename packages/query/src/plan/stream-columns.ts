@@ -2,6 +2,7 @@
 import {
   SqlType,
   invalidOperation,
+  isStringType,
   isTextType,
   traitsOf,
   typeName,
@@ -196,11 +197,11 @@ function convertedResults(
   return results.map((item, at) => {
     const column = target.columns.find(({ name }) => name === listed[at + 1]);
     const fits = column === undefined || column.type === definitionOfShape(types[at]!).type;
-    return fits ? item : castTo(column, item);
+    return fits ? item : castTo(column, item, types[at]!);
   });
 }
 
-/** Casts the tags whose type or length differs from that of their listed tag. */
+/** The same for the listed tags. */
 function convertedTags(
   { options, target, partitions }: LayoutInput,
   trailing: readonly SelectItem[],
@@ -211,14 +212,17 @@ function convertedTags(
   return trailing.map((item, at) => {
     const listed = selected[at - partitions.identity.length];
     const tag = target.tags.find(({ name }) => name === listed?.name);
-    const { type, length } = definitionOfShape(types[at]!);
-    const fits = tag === undefined || (tag.type === type && tag.length === length);
-    return fits ? item : castTo(tag, item);
+    const fits = tag === undefined || tag.type === definitionOfShape(types[at]!).type;
+    return fits ? item : castTo(tag, item, types[at]!);
   });
 }
 
-function castTo({ type, length }: Declared, { expression, start, end }: SelectItem): SelectItem {
-  return itemOf({ kind: 'cast', operand: expression, type, length, start, end });
+/** A string keeps its length, because its column or tag is widened. */
+function castTo(target: Declared, item: SelectItem, given: PlanColumn): SelectItem {
+  const { name: storedIn, type } = target;
+  const { expression: operand, start, end } = item;
+  const length = isStringType(given.type) ? undefined : target.length;
+  return itemOf({ kind: 'cast', operand, type, length, storedIn, start, end });
 }
 
 function tagsOf(

@@ -23,8 +23,8 @@ import {
   unsupportedType,
   varbinaryOf,
 } from '@tdnode/common';
-import type { StrVector, TagValue, Vector } from '@tdnode/common';
-import { valueOf } from '../functions/cells.ts';
+import type { StrVector, TagValue, TaosError, Vector } from '@tdnode/common';
+import { isNull, valueOf } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import { isIntegral, isNumeric } from '../functions/types.ts';
 import { ColumnBuilder } from '../column-builder.ts';
@@ -140,6 +140,45 @@ export const lenientCast: ScalarFunction = {
   result: ([x]) => (isText(x!) ? DOUBLE : undefined),
   evaluate: ([x], evaluation) => castRows(x!, evaluation, true),
 };
+
+/**
+ * The cast of a stream's result to the type of its column or tag, whose name is the second argument.
+ * It fails where `cast` would give NULL or cut a string.
+ */
+export const storedCast: ScalarFunction = {
+  name: 'stored as',
+  arity: [2, 2],
+  roles: ['value'],
+  strictIn: 'first',
+  trend: 'none',
+  literalsFrom: 1,
+  result: ([x]) => typeOf(x!),
+  evaluate([x, column], evaluation) {
+    const { from, to, type, bytes } = evaluation;
+    const uncut = castRows(x!, { ...evaluation, bytes: Infinity }, false);
+    const failure = (): TaosError => misfitError(column!.constant as Uint8Array, { type, bytes });
+    for (let row = from; row < to; row++)
+      if (!isNull(x!.vector, row) && !fitsAt(uncut, row, evaluation)) evaluation.fail(row, failure);
+    return uncut;
+  },
+};
+
+function fitsAt(vector: Vector, row: number, { type, bytes }: ValueType): boolean {
+  if (isNull(vector, row)) return false;
+  if (vector.kind !== 'str') return true;
+  const start = vector.offsets[row]!;
+  const end = vector.offsets[row + 1]!;
+  if (type === SqlType.NCHAR) return afterCharacters(vector.bytes, start, end, bytes) === end;
+  return end - start <= bytes;
+}
+
+function misfitError(column: Uint8Array, { type, bytes }: ValueType): TaosError {
+  const declared = isStringType(type) ? `${typeName(type)}(${bytes})` : typeName(type);
+  return invalidOperation(
+    'invalid parameters',
+    `a value does not fit ${decoder.decode(column)}, which is ${declared}: store the results in a wider type, or cast them in the select`,
+  );
+}
 
 function castRows(x: Argument, evaluation: Evaluation, isLenient: boolean): Vector {
   const { from, to, type } = evaluation;

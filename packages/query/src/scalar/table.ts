@@ -1,5 +1,5 @@
 /** All scalar functions and operators by name. */
-import { asDouble, cast, lenientCast } from './cast.ts';
+import { asDouble, cast, lenientCast, storedCast } from './cast.ts';
 import { choose } from './choices.ts';
 import { comparisons } from './comparisons.ts';
 import { conditionals } from './conditionals.ts';
@@ -49,6 +49,7 @@ export const allScalars: readonly ScalarFunction[] = [
   cast,
   lenientCast,
   asDouble,
+  storedCast,
   choose,
   regexpMatches,
   ...comparisons.map(withJson),

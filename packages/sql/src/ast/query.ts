@@ -466,6 +466,8 @@ export interface Cast extends Span {
   readonly kind: 'cast';
   /** Written as `try_cast`. */
   readonly isTry?: true;
+  /** The column or tag in which a stream stores the result. A value that does not fit it is an error. */
+  readonly storedIn?: string;
   /** It spells a parameter of this type, such as `date`, for which 0.3.0's results use `type`. */
   readonly sentAs?: PostgresTypeName | undefined;
   readonly operand: Expression;

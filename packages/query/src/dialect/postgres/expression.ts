@@ -75,7 +75,8 @@ export function bindPostgresExpression(expression: Expression, site: Site): Expr
     }
     case 'cast': {
       const value = bindExpression(expression.operand, site);
-      if (expression.isTry) return bindNative(expression, [expression.operand], [value], site);
+      const isNative = expression.isTry === true || expression.storedIn !== undefined;
+      if (isNative) return bindNative(expression, [expression.operand], [value], site);
       return castTo(expression, value, context);
     }
     case 'case':
