@@ -93,7 +93,7 @@ export class Coordinator implements DataService {
       pool: options.pool,
       plans: new PlanCache(),
       partHints: new PartHints(),
-      singleSeries: new SingleSeries(options.clock),
+      singleSeries: new SingleSeries(options.featureLevel),
       listViews,
       ...(options.merges === undefined ? {} : { merges: options.merges }),
     };

@@ -60,13 +60,15 @@ function framesOf(
  */
 function* readRows(
   vnode: Vnode,
-  { fragment, lastSplit = 0, readsExpired, tables }: PackedQuery,
+  { fragment, lastSplit = 0, readsExpired, tables, startsWatch, needsWatches }: PackedQuery,
   services: ReadServices,
 ): RunningFragment {
-  const { marks } = vnode.meta;
+  const { marks, watches } = vnode.meta;
   // After a takeover, even a leader can lack a split until the mnode has sent it again. Its copies of
   // the moved tables would be in the result beside those of the new vgroup, so the router must retry.
   if (marks.lastSplit < lastSplit) throw vnode.redirect();
+  if (needsWatches !== undefined) for (const id of needsWatches) watches.require(id);
+  if (startsWatch !== undefined) watches.start(startsWatch);
   const work = unpackFragment(fragment);
   const source = work.kind === 'part' ? work.source : work;
   requirePlannedTypes(vnode.meta, source);

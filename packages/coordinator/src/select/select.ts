@@ -69,7 +69,8 @@ import {
   type Batches,
   type StartPlan,
 } from './select-parts.ts';
-import { SingleSeries } from './single-series.ts';
+import { SingleSeries, type RunWatching } from './single-series.ts';
+import { needingWatches, startingWatch, type Watch } from './watched-vnodes.ts';
 import { mayHaveParts, settleParts, type PartsContext } from './settle-parts.ts';
 
 /** The dependencies and settings of a SELECT. */
@@ -197,30 +198,52 @@ async function startWithChecks(
   checks: readonly SeriesCheck[],
   run: SelectRun,
 ): Promise<SelectResult> {
-  const [result] = await Promise.all([startInVgroups(plan, run), runChecks(checks, run)]);
-  if (run.seriesWarning !== undefined) run.environment.change?.warnings.add(run.seriesWarning);
+  const { featureLevel, readsExpired, change } = run.environment;
+  // Dialect 3.3 only warns, and a continuous query has no client to warn.
+  const isUnchecked = mergesTablesIn(run.session.dialect) && readsExpired === true;
+  const singleSeries = run.environment.singleSeries ?? new SingleSeries(featureLevel);
+  const open: SeriesCheck[] = [];
+  const proven: SeriesCheck[] = [];
+  const watches: Watch[] = [];
+  for (const { names, plan: whole } of isUnchecked ? [] : checks) {
+    const check = { names, plan: await withChosenVgroups(whole, run, { isShown: false }) };
+    const watch = singleSeries.watchOf(check.plan);
+    (watch === undefined ? open : proven).push(check);
+    if (watch !== undefined) watches.push(watch);
+  }
+  const vnodes = needingWatches(run.planEnvironment.vnodes, watches, () => {
+    for (const check of proven) singleSeries.forget(check.plan);
+    return runChecks(proven, singleSeries, run);
+  });
+  const started = startInVgroups(plan, withVnodes(run, vnodes));
+  const [result] = await Promise.all([started, runChecks(open, singleSeries, run)]);
+  if (run.seriesWarning !== undefined) change?.warnings.add(run.seriesWarning);
   return withWarnings(result, [run.seriesWarning, plan.warning]);
 }
 
-async function runChecks(checks: readonly SeriesCheck[], run: SelectRun): Promise<void> {
-  const read: RunForPlanner = async (one) =>
-    readForPlanner(await startAsGiven(one, run), one, run.account);
-  const { clock, readsExpired } = run.environment;
-  const mergesTables = mergesTablesIn(run.session.dialect);
-  // A continuous query has no client to warn.
-  if (mergesTables && readsExpired === true) return;
-  // Its results are stored, so it must not rely on an earlier select's answer.
-  const shared = readsExpired === true ? undefined : run.environment.singleSeries;
-  const singleSeries = shared ?? new SingleSeries(clock);
+/** The vgroups of the checks' plans must have been chosen. */
+async function runChecks(
+  checks: readonly SeriesCheck[],
+  singleSeries: SingleSeries,
+  run: SelectRun,
+): Promise<void> {
+  const read: RunWatching = (watch) => {
+    const { vnodes } = run.planEnvironment;
+    const asking = watch === undefined ? run : withVnodes(run, startingWatch(vnodes, watch));
+    return async (one) => readForPlanner(await startAsGiven(one, asking), one, run.account);
+  };
   for (const check of checks) {
     if (run.seriesWarning !== undefined) return;
-    const plan = await withChosenVgroups(check.plan, run, { isShown: false });
-    if (await singleSeries.isProven(plan, read)) continue;
-    const name = await findMixingCall(check, await startAsGiven(plan, run));
+    if (await singleSeries.prove(check.plan, read)) continue;
+    const name = await findMixingCall(check, await startAsGiven(check.plan, run));
     if (name === undefined) continue;
-    if (!mergesTables) throw mixedSeriesError(name);
+    if (!mergesTablesIn(run.session.dialect)) throw mixedSeriesError(name);
     run.seriesWarning ??= mixedSeriesWarning(name);
   }
+}
+
+function withVnodes(run: SelectRun, vnodes: PlacedVnodes): SelectRun {
+  return { ...run, planEnvironment: { ...run.planEnvironment, vnodes } };
 }
 
 function startInVgroups(whole: QueryPlan, run: SelectRun): Promise<SelectResult> {

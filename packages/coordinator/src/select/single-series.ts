@@ -1,4 +1,5 @@
-import { BoundedCache, type Clock } from '@tdnode/common';
+import { BoundedCache, systemRandom } from '@tdnode/common';
+import { Level } from '@tdnode/contracts';
 import {
   groupTagsOf,
   identifyingTagsOf,
@@ -10,115 +11,122 @@ import {
 } from '@tdnode/query';
 import type { RunForPlanner } from '../merge/planning.ts';
 import { resultOf } from './settle-parts.ts';
+import type { Watch } from './watched-vnodes.ts';
 
-/** How long an answer is reused, and so how late a new table can be noticed. */
-const PERIOD_MS = 5000;
-/**
- * The first this many similar selects of a period always ask the vnodes, so that a person who tries
- * out queries gets exact answers.
- */
-const EXACT_SELECTS = 16;
+/** After this many questions about single filters, one about all tables may be cheaper. */
+const FIRST_ATTEMPT = 16;
 /** Asking for one select costs about as much as listing the tags of this many tables. */
-const TABLES_PER_SELECT = 64;
-const MAX_PERIODS = 256;
+const TABLES_PER_QUESTION = 64;
+const MAX_SUBJECTS = 256;
 const MAX_FILTERS = 256;
 const MAX_FILTER_LENGTH = 512;
 
-/** What is known about the selects that read the same vgroups of a table by the same tags. */
-interface Period {
-  /** Monotonic, and before any of its answers was asked for. */
-  readonly startMs: number;
-  selects: number;
-  /** The count of selects at which the tags of all tables are next compared. */
+/**
+ * What is known about the selects that read the same vgroups of a table by the same tags. Each
+ * answer is "one table per group", and is kept as the watch under which it holds.
+ */
+interface Subject {
+  questions: number;
+  /** The count of questions at which the tags of all tables are next compared. */
   nextAttempt: number;
-  /**
-   * No two tables have the same values of the tags, so every such select has one table per group.
-   */
-  areAllApart: boolean;
+  /** Set if no two tables have the same values of the tags. It serves every filter. */
+  allApart: Watch | undefined;
   /** By `filterKeyOf`, the filters whose tables all differ in the tags. */
-  readonly filters: BoundedCache<string, true>;
+  readonly filters: BoundedCache<string, Watch>;
 }
+
+/** Returns what runs the plans of a question, and starts this watch with them. */
+export type RunWatching = (watch: Watch | undefined) => RunForPlanner;
 
 /**
  * Finds out from tags alone whether each group of a select has at most one table. If it has more, a
  * function of consecutive rows would mix their series.
  *
- * Asking the vnodes adds a sixth to a short select, so frequent selects share answers for
- * `PERIOD_MS`. Only the answer "one table" is reused: a refusal is always based on the present
- * rows.
+ * Asking the vnodes adds a sixth to a short select, so the answer "one table" is reused while their
+ * tables stay the same. A refusal is always based on the present rows. Each `plan` is that of a
+ * check, with its vgroups chosen.
  */
 export class SingleSeries {
-  readonly #clock: Clock;
-  readonly #periods = new BoundedCache<string, Period>(MAX_PERIODS);
+  readonly #featureLevel: () => number;
+  readonly #subjects = new BoundedCache<string, Subject>(MAX_SUBJECTS);
 
-  constructor(clock: Clock) {
-    this.#clock = clock;
+  constructor(featureLevel: () => number) {
+    this.#featureLevel = featureLevel;
   }
 
-  /**
-   * Whether the tags prove that each group has at most one table. If not, the check must read rows.
-   * `plan` is that of the check, with its vgroups chosen.
-   */
-  isProven(plan: QueryPlan, run: RunForPlanner): boolean | Promise<boolean> {
+  /** The watch of an earlier proof. A select that relies on it must name it to the vnodes. */
+  watchOf(plan: QueryPlan): Watch | undefined {
+    const question = groupTagsOf(plan);
+    if (question === undefined || question.targets.length === 0) return undefined;
+    const subject = this.#subjects.get(subjectKeyOf(question));
+    return subject?.allApart ?? subject?.filters.get(filterKeyOf(question));
+  }
+
+  /** Takes note that the watch of a plan has ended, and with it those of similar plans. */
+  forget(plan: QueryPlan): void {
+    this.#subjects.delete(subjectKeyOf(groupTagsOf(plan)!));
+  }
+
+  /** Whether the present tags prove that each group has at most one table. If not, the check must read rows. */
+  async prove(plan: QueryPlan, run: RunWatching): Promise<boolean> {
     const question = groupTagsOf(plan);
     if (question === undefined) return false;
     if (question.targets.length === 0) return true;
-    const period = this.#periodOf(question);
-    if (period.areAllApart) return true;
-    if (++period.selects <= EXACT_SELECTS) return resultOf(tellsTablesApart(question, plan), run);
-    if (period.selects === period.nextAttempt) return askAboutAll(question, plan, period, run);
-    return askOnce(question, plan, period, run);
+    if (this.#featureLevel() < Level.tableWatches)
+      return resultOf(tellsTablesApart(question, plan), run(undefined));
+    const subject = this.#subjectOf(question);
+    const isAttempt = ++subject.questions === subject.nextAttempt;
+    if (isAttempt && (await askAboutAll(question, plan, subject, run))) return true;
+    return askAboutFilter(question, plan, subject, run);
   }
 
-  #periodOf(question: TagQuestion): Period {
-    const key = periodKeyOf(question);
-    const nowMs = this.#clock.monotonic();
-    let period = this.#periods.get(key);
-    if (period === undefined || nowMs - period.startMs >= PERIOD_MS) {
-      period = {
-        startMs: nowMs,
-        selects: 0,
-        nextAttempt: EXACT_SELECTS + 1,
-        areAllApart: false,
-        filters: new BoundedCache(MAX_FILTERS),
-      };
-      this.#periods.set(key, period);
-    }
-    return period;
+  #subjectOf(question: TagQuestion): Subject {
+    const key = subjectKeyOf(question);
+    const known = this.#subjects.get(key);
+    if (known !== undefined) return known;
+    const filters = new BoundedCache<string, Watch>(MAX_FILTERS);
+    const subject = { questions: 0, nextAttempt: FIRST_ATTEMPT, allApart: undefined, filters };
+    this.#subjects.set(key, subject);
+    return subject;
   }
 }
 
-/** Compares all tables, unless that would cost more than the period's selects have spent on asking. */
+/** Compares all tables, unless that would cost more than the subject's questions so far. */
 async function askAboutAll(
   question: TagQuestion,
   plan: QueryPlan,
-  period: Period,
-  run: RunForPlanner,
+  subject: Subject,
+  run: RunWatching,
 ): Promise<boolean> {
-  period.nextAttempt *= 2;
+  subject.nextAttempt *= 2;
   // A user with a grant on some tables must not read the tags of others.
-  if (question.table.permitted !== undefined) return askOnce(question, plan, period, run);
+  if (question.table.permitted !== undefined) return false;
   const all = overAllTables(question, identifyingTagsOf(question));
-  const maxTables = period.selects * TABLES_PER_SELECT;
-  if (await resultOf(tellsTablesApart(all, plan, maxTables), run)) period.areAllApart = true;
-  return period.areAllApart || askOnce(question, plan, period, run);
-}
-
-/** Asks about the tables of the question's filter, unless a select with the same one has. */
-async function askOnce(
-  question: TagQuestion,
-  plan: QueryPlan,
-  { filters }: Period,
-  run: RunForPlanner,
-): Promise<boolean> {
-  const key = filterKeyOf(question);
-  if (filters.has(key)) return true;
-  const areApart = await resultOf(tellsTablesApart(question, plan), run);
-  if (areApart && key.length <= MAX_FILTER_LENGTH) filters.set(key, true);
+  const maxTables = subject.questions * TABLES_PER_QUESTION;
+  const watch = newWatch(question);
+  const areApart = await resultOf(tellsTablesApart(all, plan, maxTables), run(watch));
+  if (areApart) subject.allApart = watch;
   return areApart;
 }
 
-function periodKeyOf(question: TagQuestion): string {
+async function askAboutFilter(
+  question: TagQuestion,
+  plan: QueryPlan,
+  { filters }: Subject,
+  run: RunWatching,
+): Promise<boolean> {
+  const key = filterKeyOf(question);
+  const watch = newWatch(question);
+  const areApart = await resultOf(tellsTablesApart(question, plan), run(watch));
+  if (areApart && key.length <= MAX_FILTER_LENGTH) filters.set(key, watch);
+  return areApart;
+}
+
+function newWatch({ targets }: TagQuestion): Watch {
+  return { id: systemRandom.next(), vgIds: new Set(targets.map(({ vgId }) => vgId)) };
+}
+
+function subjectKeyOf(question: TagQuestion): string {
   let key = `${question.table.uid} ${question.tags.length} tags`;
   for (const { colId } of identifyingTagsOf(question)) key += ` ${colId}`;
   key += ' vgroups';

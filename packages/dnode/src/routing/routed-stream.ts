@@ -5,8 +5,8 @@ import { DeliveredBatches } from './delivered-batches.ts';
 export interface StreamRoute {
   /** If set, the stream is opened only after this has resolved. It must not reject. */
   readonly ready?: Promise<void> | undefined;
-  /** Opens the stream on the most likely replica. */
-  readonly open: () => ResponseStream;
+  /** Opens the stream on the most likely replica. `isResumed`: batches have been delivered. */
+  readonly open: (isResumed: boolean) => ResponseStream;
   /** Resolves when `open` should be tried again, or rejects with the error for the reader. */
   readonly retry: (error: unknown) => Promise<void>;
   /** Settles like a response of the open stream, or rejects if its replica has fallen silent. */
@@ -119,7 +119,7 @@ export class RoutedStream implements ResponseStream {
   #open(): void {
     if (this.#isCancelled) return;
     try {
-      this.#current = this.#route.open();
+      this.#current = this.#route.open(this.#interruption !== undefined);
     } catch (error) {
       this.#openError = error;
     }

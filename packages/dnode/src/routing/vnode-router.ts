@@ -208,12 +208,14 @@ export class VnodeRouter {
     return new RoutedStream({
       isResumable,
       ready,
-      open: () => {
+      open: (isResumed) => {
         if (search.outage !== undefined) throw search.outage;
         const { reader } = search;
         openedAt = clock.monotonic();
         search.dnodeId = reader?.dnodeId ?? this.#choose(search);
-        const sent = reader === undefined ? request : { ...request, atLeast: reader.atLeast };
+        // The first replica has confirmed the watches, which another does not have.
+        const asked = isResumed ? { ...request, needsWatches: undefined } : request;
+        const sent = reader === undefined ? asked : { ...asked, atLeast: reader.atLeast };
         return open(this.vnodesOn(search.dnodeId), sent);
       },
       watch: async (response) => {

@@ -27,6 +27,7 @@ import { ChangeSenders } from './change-senders.ts';
 import { SeriesIndex } from './series-index.ts';
 import { TableMap, type AddedTable } from './table-map.ts';
 import { TableMarks, outdatedPlacement, sealedTable } from './table-marks.ts';
+import { TableWatches } from './table-watches.ts';
 import { findTag, replaceTag, roundFloats, withStoredTags } from './tag-codec.ts';
 import { TagGuard } from './tag-guard.ts';
 import { TagIndex } from './tag-index.ts';
@@ -79,6 +80,7 @@ export class Meta {
   readonly marks = new TableMarks();
   readonly senders = new ChangeSenders();
   readonly tagGuard = new TagGuard();
+  readonly watches = new TableWatches();
   /** Sequence number of the last applied change from the mnode. */
   lastChange = 0;
   /** Whether the change `corrected` was applied. A checkpoint keeps it no more than deletes. */
@@ -357,12 +359,16 @@ export class Meta {
     const schema = this.schemaOf(tid)!;
     schema.tagIndexes.delete(colId);
     schema.revision++;
+    this.watches.endAll();
   }
 
   #applyMarkChange(change: MarkChange): number[] {
     if (change.kind === 'reveal') this.#rename(change);
     if (change.kind !== 'seal' && change.kind !== 'placement') this.purposeChanges++;
-    if (change.kind !== 'placement') this.#unservedTables = undefined;
+    if (change.kind !== 'placement') {
+      this.#unservedTables = undefined;
+      this.watches.endAll();
+    }
     return this.#dropTables(this.marks.apply(change));
   }
 
@@ -379,6 +385,7 @@ export class Meta {
       known.schema = schema;
       known.typeOf = typeOf;
       known.revision++;
+      this.watches.endAll();
       return;
     }
     const number = this.#byNumber.length;
@@ -413,6 +420,7 @@ export class Meta {
       if (this.tables.find(table.uid) !== 0) continue;
       if (table.tagCount > tagIds.length) return false;
       this.restoreTable(schema, withStoredTags(tagIds, table));
+      this.watches.endAll();
       if (!this.marks.isEmpty && this.#isUnserved(table.uid, schema))
         this.#unservedTables = undefined;
     }
