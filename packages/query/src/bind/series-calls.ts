@@ -1,4 +1,5 @@
-import { SqlType } from '@tdnode/common';
+import { isWideType } from '@tdnode/common';
+import { Level } from '@tdnode/contracts';
 import { findFunction } from '../functions/table.ts';
 import type { Expr, Exprs } from '../logical/expr.ts';
 import type { AggregateCall, AggregateNode } from '../logical/nodes.ts';
@@ -35,9 +36,9 @@ export function withCallsBySeries(
 
 /** The input of `functions/rate-by-series.ts`. */
 function packed(value: Expr, series: readonly Expr[], exprs: Exprs): Expr {
-  // Only 64-bit integers need a cast: narrower numbers are doubles in their vectors already.
-  const isWide = value.type === SqlType.BIGINT || value.type === SqlType.UBIGINT;
-  const double = isWide ? exprs.call('cast', [value], DOUBLE) : value;
+  // An older dnode reads every packed value as a double.
+  const needsCast = isWideType(value.type) && exprs.featureLevel < Level.wideStates;
+  const number = needsCast ? exprs.call('cast', [value], DOUBLE) : value;
   const ascendingKeys = series.flatMap((key) => [key, exprs.boolean(false)]);
-  return exprs.call('row value', [double, double, ...ascendingKeys]);
+  return exprs.call('row value', [number, number, ...ascendingKeys]);
 }

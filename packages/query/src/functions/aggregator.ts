@@ -303,6 +303,8 @@ export interface FunctionDefinition {
    * binder keeps them apart. `plan/series-checks.ts` finds the groups that have several.
    */
   readonly mixesSeries?: true | undefined;
+  /** It needs all digits of 64-bit integers, so a call on those `hasWideState`. */
+  readonly subtractsValues?: true;
   readonly doc: FunctionDoc;
   /**
    * Whether it accepts a column of this type. `isTime` is true for the primary timestamp column.

@@ -9,10 +9,11 @@
  */
 import { SqlType, type Vector } from '@tdnode/common';
 import type { FunctionDefinition, RowRange } from './aggregator.ts';
-import { asNumbers } from './ranges.ts';
+import { asNumbers, remainderAt } from './ranges.ts';
 import {
-  TWO_POINT_COLUMNS,
   TwoPoints,
+  counterStep,
+  twoPointColumns,
   type TwoPointLayout,
   type TwoPointState,
 } from './two-points.ts';
@@ -38,6 +39,8 @@ class InstantRate extends TwoPoints {
       earlierValue: earlier < from ? NaN : data[earlier]!,
       lastTime: ts[last]!,
       lastValue: data[last]!,
+      earlierRemainder: earlier < from ? 0 : remainderAt(input, earlier),
+      lastRemainder: remainderAt(input, last),
       extra: ts[first]!,
     });
   }
@@ -46,19 +49,27 @@ class InstantRate extends TwoPoints {
     const since = other.extra;
     if (!this.hasResult(slot)) {
       this.extras[slot] = since;
-      this.setLast(slot, other.lastTime, other.lastValue);
-      this.setEarlier(slot, other.earlierTime, other.earlierValue);
+      this.setLast(slot, other.lastTime, other.lastValue, other.lastRemainder);
+      this.setEarlier(slot, other.earlierTime, other.earlierValue, other.earlierRemainder);
       return;
     }
     const hasEarlier = other.earlierTime === other.earlierTime;
     if (since > this.lastTimes[slot]!) {
-      if (hasEarlier) this.setEarlier(slot, other.earlierTime, other.earlierValue);
-      else this.setEarlier(slot, this.lastTimes[slot]!, this.lastValues[slot]!);
-      this.setLast(slot, other.lastTime, other.lastValue);
+      if (hasEarlier)
+        this.setEarlier(slot, other.earlierTime, other.earlierValue, other.earlierRemainder);
+      else
+        this.setEarlier(
+          slot,
+          this.lastTimes[slot]!,
+          this.lastValues[slot]!,
+          this.lastRemainder(slot),
+        );
+      this.setLast(slot, other.lastTime, other.lastValue, other.lastRemainder);
     } else if (other.lastTime > this.lastTimes[slot]!) {
-      this.setLast(slot, other.lastTime, other.lastValue);
-      if (hasEarlier) this.#offerEarlier(slot, other.earlierTime, other.earlierValue);
-    } else this.#offerEarlier(slot, other.lastTime, other.lastValue);
+      this.setLast(slot, other.lastTime, other.lastValue, other.lastRemainder);
+      if (hasEarlier)
+        this.#offerEarlier(slot, other.earlierTime, other.earlierValue, other.earlierRemainder);
+    } else this.#offerEarlier(slot, other.lastTime, other.lastValue, other.lastRemainder);
     this.extras[slot] = Math.min(this.extras[slot]!, since);
   }
 
@@ -68,15 +79,21 @@ class InstantRate extends TwoPoints {
       const seconds = this.ticksBetweenPoints(slot) / this.ticksPerSecond;
       const last = this.lastValues[slot]!;
       const earlier = this.earlierValues[slot]!;
-      data[slot] = seconds > 0 ? (last >= earlier ? last - earlier : last) / seconds : 0;
+      const step = counterStep(
+        earlier,
+        this.earlierRemainder(slot),
+        last,
+        this.lastRemainder(slot),
+      );
+      data[slot] = seconds > 0 ? step / seconds : 0;
       if (!this.hasResult(slot)) data[slot] = NaN;
     }
     return { kind: 'f64', data, nullCount: -1 };
   }
 
-  #offerEarlier(slot: number, time: number, value: number): void {
+  #offerEarlier(slot: number, time: number, value: number, remainder: number): void {
     // The negation also accepts NaN, which means that there is no row yet.
-    if (!(time <= this.earlierTimes[slot]!)) this.setEarlier(slot, time, value);
+    if (!(time <= this.earlierTimes[slot]!)) this.setEarlier(slot, time, value, remainder);
   }
 }
 
@@ -109,7 +126,8 @@ export const irate: FunctionDefinition = {
     statistics: 'none',
     example: 'select irate(f) from t1',
   },
-  partialColumns: TWO_POINT_COLUMNS,
+  subtractsValues: true,
+  partialColumns: twoPointColumns,
   accepts: isNumeric,
   result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
   create: (call) => new InstantRate(call, LAYOUT),

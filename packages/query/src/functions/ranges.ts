@@ -69,6 +69,14 @@ export function asNumbers(vector: Vector, from: number, to: number): Float64Arra
   return data;
 }
 
+/** What `asNumbers` has rounded away from a value that is not NULL: its *remainder*. */
+export function remainderAt(vector: Vector, row: number): number {
+  if (vector.kind !== 'i64') return 0;
+  const bits = vector.data[row]!;
+  const value = vector.unsigned ? BigInt.asUintN(64, bits) : bits;
+  return Number(value - BigInt(Number(value)));
+}
+
 /** The greatest or least of doubles; NaN when all are NULL. */
 export function extremeOf(data: Float64Array, from: number, to: number, isMax: boolean): number {
   const best = isMax ? maxNumber(data, from, to) : minNumber(data, from, to);

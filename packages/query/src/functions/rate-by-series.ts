@@ -1,32 +1,31 @@
 /**
  * The forms of `rate` and `irate` for groups that may have several series: the sum of their rates. Over a
  * scan, a series is a table and its key is the uid. Any other input is packed by the scalar function
- * `row value`, with a double as the value and the series as the keys.
+ * `row value`, with the number as the value and the series as the keys.
  *
  * An *entry* is one series within one slot, and has a state of the plain function. A slot's partial
  * state is a string of its entries, in little-endian:
  *
  *   u32 length of the series' key, the key, a double for each column of the plain state
  */
-import type { F64Vector, StrVector, Vector } from '@tdnode/common';
+import type { F64Vector, I64Vector, StrVector, Vector } from '@tdnode/common';
 import { grown, grownInts } from './aggregator.ts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { isNull } from './cells.ts';
 import { irate } from './irate.ts';
 import { rate } from './rate.ts';
-import { keysAt, VALUE_AT } from './row-value.ts';
+import { FORM_AT, keysAt, VALUE_AT, ValueForm } from './row-value.ts';
 import { SeriesEntries, type KnownSeries } from './series-entries.ts';
 import { NO_DOUBLES, NO_INTS } from './short-arrays.ts';
-import { TWO_POINT_COLUMNS } from './two-points.ts';
+import { WIDE_TWO_POINT_COLUMNS, twoPointColumns } from './two-points.ts';
 
 const LENGTH_BYTES = Uint32Array.BYTES_PER_ELEMENT;
 const DOUBLE_BYTES = Float64Array.BYTES_PER_ELEMENT;
-const STATE_BYTES = TWO_POINT_COLUMNS * DOUBLE_BYTES;
 
 const uidKey = Buffer.alloc(DOUBLE_BYTES);
 
 /** The state of the entry that is being merged. Reused, since merging never suspends. */
-const mergedState: readonly F64Vector[] = Array.from({ length: TWO_POINT_COLUMNS }, () => ({
+const mergedState: readonly F64Vector[] = Array.from({ length: WIDE_TWO_POINT_COLUMNS }, () => ({
   kind: 'f64',
   data: new Float64Array(1),
   nullCount: -1,
@@ -36,15 +35,29 @@ const mergedState: readonly F64Vector[] = Array.from({ length: TWO_POINT_COLUMNS
 let unpacked: F64Vector = { kind: 'f64', data: NO_DOUBLES, nullCount: -1 };
 const run: RowRange = { ts: NO_DOUBLES, from: 0, to: 0 };
 
+/** The same for one 64-bit integer. */
+const signedValue: I64Vector = {
+  kind: 'i64',
+  data: new BigInt64Array(1),
+  unsigned: false,
+  nullCount: 0,
+};
+const unsignedValue: I64Vector = { ...signedValue, unsigned: true };
+const wideRow: RowRange = { ts: new Float64Array(1), from: 0, to: 1 };
+
 class RateBySeries implements Aggregator {
   /** The entries are the slots of `#rates`. */
   readonly #entries = new SeriesEntries();
   readonly #rates: Aggregator;
+  readonly #stateColumns: number;
+  readonly #stateBytes: number;
   /** For each slot, one of its entries that has a value; negative if none has. */
   #someEntries: Int32Array = NO_INTS;
   #tableUid = NaN;
 
-  constructor(rates: Aggregator) {
+  constructor(rates: Aggregator, stateColumns: number) {
+    this.#stateColumns = stateColumns;
+    this.#stateBytes = stateColumns * DOUBLE_BYTES;
     this.#rates = rates;
   }
 
@@ -76,8 +89,19 @@ class RateBySeries implements Aggregator {
         continue;
       }
       const at = offsets[row]!;
-      data[row] = view.getFloat64(at + VALUE_AT, true);
       const series = this.#entries.series(bytes, keysAt(bytes, at), offsets[row + 1]!);
+      const form = bytes[at + FORM_AT]!;
+      if (form !== ValueForm.double) {
+        // A run has only doubles, so this row is added by itself, after those before it.
+        this.#endRun(slot, current, row);
+        current = undefined;
+        const wide = form === ValueForm.unsigned ? unsignedValue : signedValue;
+        wide.data[0] = view.getBigInt64(at + VALUE_AT, true);
+        wideRow.ts[0] = ts[row]!;
+        this.#addSeries(slot, series, wide, wideRow);
+        continue;
+      }
+      data[row] = view.getFloat64(at + VALUE_AT, true);
       if (series === current) continue;
       this.#endRun(slot, current, row);
       current = series;
@@ -118,8 +142,8 @@ class RateBySeries implements Aggregator {
       const keyAt = at + LENGTH_BYTES;
       at = keyAt + view.getUint32(at, true);
       const series = this.#entries.series(bytes, keyAt, at);
-      for (const { data } of mergedState) {
-        data[0] = view.getFloat64(at, true);
+      for (let column = 0; column < this.#stateColumns; column++) {
+        mergedState[column]!.data[0] = view.getFloat64(at, true);
         at += DOUBLE_BYTES;
       }
       const entry = this.#entryOf(slot, series);
@@ -148,7 +172,7 @@ class RateBySeries implements Aggregator {
   }
 
   heldBytes(): number {
-    return this.#entries.byteSize + this.#entries.count * STATE_BYTES;
+    return this.#entries.byteSize + this.#entries.count * this.#stateBytes;
   }
 
   /** Adds the rows of the current run, which ends before `to`, and starts the next one there. */
@@ -175,7 +199,7 @@ class RateBySeries implements Aggregator {
     const offsets = new Uint32Array(slots + 1);
     for (const { key, entries } of this.#entries.allSeries())
       for (const slot of entries.keys())
-        offsets[slot + 1]! += LENGTH_BYTES + key.length + STATE_BYTES;
+        offsets[slot + 1]! += LENGTH_BYTES + key.length + this.#stateBytes;
     for (let slot = 0; slot < slots; slot++) offsets[slot + 1]! += offsets[slot]!;
     return offsets;
   }
@@ -194,7 +218,7 @@ function bySeries(plain: FunctionDefinition): FunctionDefinition {
     takesSeries: true,
     onSupertables: 'yes',
     partialColumns: 1,
-    create: (call) => new RateBySeries(plain.create(call)),
+    create: (call) => new RateBySeries(plain.create(call), twoPointColumns(call)),
   };
 }
 

@@ -6,8 +6,14 @@
  */
 import { SqlType, type Vector } from '@tdnode/common';
 import type { FunctionDefinition, RowRange } from './aggregator.ts';
-import { asNumbers } from './ranges.ts';
-import { ENDS_AND_SUM, TWO_POINT_COLUMNS, TwoPoints, type TwoPointState } from './two-points.ts';
+import { asNumbers, remainderAt } from './ranges.ts';
+import {
+  ENDS_AND_SUM,
+  TwoPoints,
+  counterStep,
+  twoPointColumns,
+  type TwoPointState,
+} from './two-points.ts';
 import { isNumeric } from './types.ts';
 
 class Rate extends TwoPoints {
@@ -49,11 +55,72 @@ class Rate extends TwoPoints {
     const data = new Float64Array(slots);
     for (let slot = 0; slot < slots; slot++) {
       const seconds = this.ticksBetweenPoints(slot) / this.ticksPerSecond;
-      const growth = this.extras[slot]! + this.lastValues[slot]! - this.earlierValues[slot]!;
+      const growth = this.growthOf(slot);
       data[slot] = seconds <= 0 || growth <= 0 ? 0 : growth / seconds;
       if (!this.hasResult(slot)) data[slot] = NaN;
     }
     return { kind: 'f64', data, nullCount: -1 };
+  }
+
+  protected growthOf(slot: number): number {
+    return this.extras[slot]! + this.lastValues[slot]! - this.earlierValues[slot]!;
+  }
+}
+
+/** For 64-bit integers. A sum of those would swallow small steps, so `extra` is the sum of the steps. */
+class WideRate extends Rate {
+  override add(slot: number, input: Vector, { ts, from, to }: RowRange): void {
+    const data = asNumbers(input, from, to);
+    let first = from;
+    while (first < to && Number.isNaN(data[first])) first++;
+    if (first === to) return;
+    const isExact = input.kind === 'f64';
+    const firstRemainder = remainderAt(input, first);
+    let lastAt = first;
+    let last = data[first]!;
+    let lastRemainder = firstRemainder;
+    let growth = 0;
+    for (let i = first + 1; i < to; i++) {
+      const value = data[i]!;
+      if (value !== value) continue;
+      const remainder = isExact ? 0 : remainderAt(input, i);
+      growth += counterStep(last, lastRemainder, value, remainder);
+      lastAt = i;
+      last = value;
+      lastRemainder = remainder;
+    }
+    if (this.hasResult(slot)) growth += this.#stepFromLast(slot, data[first]!, firstRemainder);
+    else this.setEarlier(slot, ts[first]!, data[first]!, firstRemainder);
+    this.extras[slot]! += growth;
+    this.setLast(slot, ts[lastAt]!, last, lastRemainder);
+  }
+
+  protected override combine(slot: number, other: Readonly<TwoPointState>): void {
+    const { earlierTime, earlierValue, earlierRemainder } = other;
+    const { lastTime, lastValue, lastRemainder } = other;
+    this.extras[slot]! += other.extra;
+    if (!this.hasResult(slot)) {
+      this.setEarlier(slot, earlierTime, earlierValue, earlierRemainder);
+      this.setLast(slot, lastTime, lastValue, lastRemainder);
+    } else if (lastTime < this.earlierTimes[slot]!) {
+      this.extras[slot]! += this.#stepToEarlier(slot, lastValue, lastRemainder);
+      this.setEarlier(slot, earlierTime, earlierValue, earlierRemainder);
+    } else {
+      this.extras[slot]! += this.#stepFromLast(slot, earlierValue, earlierRemainder);
+      this.setLast(slot, lastTime, lastValue, lastRemainder);
+    }
+  }
+
+  protected override growthOf(slot: number): number {
+    return this.extras[slot]!;
+  }
+
+  #stepFromLast(slot: number, value: number, remainder: number): number {
+    return counterStep(this.lastValues[slot]!, this.lastRemainder(slot), value, remainder);
+  }
+
+  #stepToEarlier(slot: number, value: number, remainder: number): number {
+    return counterStep(value, remainder, this.earlierValues[slot]!, this.earlierRemainder(slot));
   }
 }
 
@@ -78,8 +145,9 @@ export const rate: FunctionDefinition = {
     statistics: 'none',
     example: 'select rate(f) from t1',
   },
-  partialColumns: TWO_POINT_COLUMNS,
+  subtractsValues: true,
+  partialColumns: twoPointColumns,
   accepts: isNumeric,
   result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
-  create: (call) => new Rate(call, ENDS_AND_SUM),
+  create: (call) => new (call.hasWideState === true ? WideRate : Rate)(call, ENDS_AND_SUM),
 };

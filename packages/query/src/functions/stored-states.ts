@@ -112,6 +112,9 @@ export const STORED_DISPERSION: StateRecipe = {
     means!,
     totalsOf(variances!, counts!, rows),
   ],
+  // Larger means of integers are rounded by more than 1, which may be all that two windows differ.
+  isExact: ([, means], row, { type }) =>
+    !isWideType(type) || Math.abs(Number(valueOf(means!, row))) <= Number.MAX_SAFE_INTEGER,
 };
 
 export const STORED_SPREAD: StateRecipe = {

@@ -1,6 +1,7 @@
 import { precisionOfTicks, timeArithmetic, type TimeArithmetic, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import { grown, type Aggregator, type RowRange } from './aggregator.ts';
+import { MostlyZeros } from './mostly-zeros.ts';
 
 /** The state of one slot. A time is NaN where there is no such row. */
 export interface TwoPointState {
@@ -8,6 +9,9 @@ export interface TwoPointState {
   earlierValue: number;
   lastTime: number;
   lastValue: number;
+  /** What the values lack of 64-bit integers; see `remainderAt`. */
+  earlierRemainder: number;
+  lastRemainder: number;
   /** A number whose meaning the function chooses. */
   extra: number;
 }
@@ -18,7 +22,7 @@ export interface TwoPointLayout {
    * The column of each field in a partial state. Dnodes of different releases exchange these, so
    * the order must not change. Column 0 is NaN if the state has no rows.
    */
-  readonly columns: Readonly<Record<keyof TwoPointState, number>>;
+  readonly columns: Readonly<Record<Exclude<keyof TwoPointState, `${string}Remainder`>, number>>;
   /** `extra` of a slot without rows. */
   readonly emptyExtra: number;
 }
@@ -29,8 +33,17 @@ export const ENDS_AND_SUM: TwoPointLayout = {
   emptyExtra: 0,
 };
 
-/** The number of columns in a partial state. */
+/** The number of columns in a partial state without remainders. */
 export const TWO_POINT_COLUMNS = 5;
+const EARLIER_REMAINDER_COLUMN = 5;
+const LAST_REMAINDER_COLUMN = 6;
+/** The same with remainders. */
+export const WIDE_TWO_POINT_COLUMNS = 7;
+
+/** The number of columns in the partial state of a call. */
+export function twoPointColumns({ hasWideState }: FunctionCall): number {
+  return hasWideState === true ? WIDE_TWO_POINT_COLUMNS : TWO_POINT_COLUMNS;
+}
 
 /** Reused for every merged row, since merging never suspends. */
 const merged: TwoPointState = {
@@ -38,6 +51,8 @@ const merged: TwoPointState = {
   earlierValue: NaN,
   lastTime: NaN,
   lastValue: NaN,
+  earlierRemainder: 0,
+  lastRemainder: 0,
   extra: NaN,
 };
 
@@ -54,11 +69,15 @@ export abstract class TwoPoints implements Aggregator {
   protected readonly arithmetic: TimeArithmetic;
   protected readonly ticksPerSecond: number;
   readonly #layout: TwoPointLayout;
+  readonly #hasWideState: boolean;
+  readonly #earlierRemainders = new MostlyZeros();
+  readonly #lastRemainders = new MostlyZeros();
 
   constructor(call: FunctionCall, layout: TwoPointLayout) {
     this.arithmetic = timeArithmetic(precisionOfTicks(call.ticksPerSecond));
     this.ticksPerSecond = call.ticksPerSecond;
     this.#layout = layout;
+    this.#hasWideState = call.hasWideState === true;
   }
 
   abstract add(slot: number, input: Vector, range: RowRange): void;
@@ -88,6 +107,10 @@ export abstract class TwoPoints implements Aggregator {
     arrays[columns.lastTime] = this.lastTimes;
     arrays[columns.lastValue] = this.lastValues;
     arrays[columns.extra] = this.extras;
+    if (this.#hasWideState) {
+      arrays[EARLIER_REMAINDER_COLUMN] = this.#earlierRemainders.toArray(slots);
+      arrays[LAST_REMAINDER_COLUMN] = this.#lastRemainders.toArray(slots);
+    }
     return arrays.map((data) => ({ kind: 'f64', data: data.subarray(0, slots), nullCount: -1 }));
   }
 
@@ -99,6 +122,9 @@ export abstract class TwoPoints implements Aggregator {
     merged.lastTime = numberAt(partial[columns.lastTime], row);
     merged.lastValue = numberAt(partial[columns.lastValue], row);
     merged.extra = numberAt(partial[columns.extra], row);
+    const isWide = this.#hasWideState;
+    merged.earlierRemainder = isWide ? numberAt(partial[EARLIER_REMAINDER_COLUMN], row) : 0;
+    merged.lastRemainder = isWide ? numberAt(partial[LAST_REMAINDER_COLUMN], row) : 0;
     this.combine(slot, merged);
     return false;
   }
@@ -108,20 +134,41 @@ export abstract class TwoPoints implements Aggregator {
     return time === time;
   }
 
-  protected setEarlier(slot: number, time: number, value: number): void {
+  protected setEarlier(slot: number, time: number, value: number, remainder = 0): void {
     this.earlierTimes[slot] = time;
     this.earlierValues[slot] = value;
+    this.#earlierRemainders.set(slot, remainder);
   }
 
-  protected setLast(slot: number, time: number, value: number): void {
+  protected setLast(slot: number, time: number, value: number, remainder = 0): void {
     this.lastTimes[slot] = time;
     this.lastValues[slot] = value;
+    this.#lastRemainders.set(slot, remainder);
+  }
+
+  protected earlierRemainder(slot: number): number {
+    return this.#earlierRemainders.at(slot);
+  }
+
+  protected lastRemainder(slot: number): number {
+    return this.#lastRemainders.at(slot);
   }
 
   /** The ticks from a slot's earlier point to its last. */
   protected ticksBetweenPoints(slot: number): number {
     return this.arithmetic.between(this.earlierTimes[slot]!, this.lastTimes[slot]!);
   }
+}
+
+/** The growth of a counter from one value to the next. A decrease counts as a reset to 0. */
+export function counterStep(
+  before: number,
+  beforeRemainder: number,
+  value: number,
+  remainder: number,
+): number {
+  const change = value - before + (remainder - beforeRemainder);
+  return change < 0 ? value : change;
 }
 
 function numberAt(vector: Vector | undefined, row: number): number {

@@ -1,5 +1,5 @@
 /** An aggregate node as a fragment and its merge, wherever the fragment runs. */
-import { assert, isStringType, ticksPerSecond } from '@tdnode/common';
+import { assert, isStringType, isWideType, ticksPerSecond } from '@tdnode/common';
 import {
   Level,
   NO_INPUT,
@@ -152,7 +152,15 @@ export function functionCallOf(
     carries,
     ...(columns.exprs.featureLevel >= Level.exactStates && { hasExactState: true }),
     ...(columns.exprs.featureLevel >= Level.typedStates && { hasTypedState: true }),
+    ...(needsWideState(name, input, columns.exprs.featureLevel) && { hasWideState: true }),
   };
+}
+
+function needsWideState(name: string, input: Expr | undefined, featureLevel: number): boolean {
+  const { subtractsValues, takesSeries } = findFunction(name)!;
+  if (subtractsValues !== true || featureLevel < Level.wideStates) return false;
+  const isPacked = takesSeries === true && input?.kind === 'call' && isStringType(input.type);
+  return isWideType((isPacked ? input.args[0]! : input!).type);
 }
 
 function windowOf(shape: WindowShape, columns: FragmentColumns): Window {

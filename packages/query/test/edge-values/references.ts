@@ -104,16 +104,19 @@ function increase(input: Input): number {
 }
 
 function rate(input: Input): number {
-  const { numbers } = input;
+  const { numbers, values } = input;
   if (numbers.length === 1) return 0;
   const resets = overSteps(input, (i) => (numbers[i]! < numbers[i - 1]! ? numbers[i - 1]! : 0));
-  return (Math.max(0, resets + numbers.at(-1)! - numbers[0]!) * 1000) / span(input);
+  const isWide = typeof values[0] === 'bigint';
+  const growth = isWide ? increase(input) : resets + numbers.at(-1)! - numbers[0]!;
+  return (Math.max(0, growth) * 1000) / span(input);
 }
 
-function instantRate({ numbers, times }: Input): number {
-  if (numbers.length === 1) return 0;
-  const [before = NaN, last = NaN] = numbers.slice(-2);
-  return ((last < before ? last : last - before) * 1000) / (times.at(-1)! - times.at(-2)!);
+function instantRate({ values, times }: Input): number {
+  if (values.length === 1) return 0;
+  const [before = NaN, last = NaN] = values.slice(-2);
+  const growth = last < before ? Number(last) : minus(last, before);
+  return (growth * 1000) / (times.at(-1)! - times.at(-2)!);
 }
 
 /** The value at a position among the ascending ones, from 0, or halfway between two. */

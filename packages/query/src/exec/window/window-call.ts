@@ -1,6 +1,7 @@
 /** Evaluates one call of a window operator, over partitions in memory or over a paged one. */
 import {
   SqlType,
+  isWideType,
   ticksPerSecond,
   type Batch,
   type Claim,
@@ -40,10 +41,11 @@ export class WindowCall {
     this.#precision = precision;
     this.#key = node.partitioning.order.at(-1)?.column;
     this.#own = findWindowFunction(name);
+    const type = inputs[args[0] ?? -1]?.type ?? SqlType.BIGINT;
     this.#call = {
       name,
       input: args[0] ?? NO_INPUT,
-      type: inputs[args[0] ?? -1]?.type ?? SqlType.BIGINT,
+      type,
       parameters,
       ticksPerSecond: ticksPerSecond(precision),
       isWhole: true,
@@ -51,6 +53,7 @@ export class WindowCall {
       carries: false,
       hasExactState: true,
       hasTypedState: true,
+      hasWideState: isWideType(type),
     };
   }
 
