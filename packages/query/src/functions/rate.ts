@@ -74,25 +74,15 @@ class WideRate extends Rate {
     let first = from;
     while (first < to && Number.isNaN(data[first])) first++;
     if (first === to) return;
-    const isExact = input.kind === 'f64';
+    let last = to - 1;
+    while (Number.isNaN(data[last])) last--;
+    let growth =
+      input.kind === 'f64' ? growthOf(data, first, last) : wideGrowthOf(input, data, first, last);
     const firstRemainder = remainderAt(input, first);
-    let lastAt = first;
-    let last = data[first]!;
-    let lastRemainder = firstRemainder;
-    let growth = 0;
-    for (let i = first + 1; i < to; i++) {
-      const value = data[i]!;
-      if (value !== value) continue;
-      const remainder = isExact ? 0 : remainderAt(input, i);
-      growth += counterStep(last, lastRemainder, value, remainder);
-      lastAt = i;
-      last = value;
-      lastRemainder = remainder;
-    }
     if (this.hasResult(slot)) growth += this.#stepFromLast(slot, data[first]!, firstRemainder);
     else this.setEarlier(slot, ts[first]!, data[first]!, firstRemainder);
     this.extras[slot]! += growth;
-    this.setLast(slot, ts[lastAt]!, last, lastRemainder);
+    this.setLast(slot, ts[last]!, data[last]!, remainderAt(input, last));
   }
 
   protected override combine(slot: number, other: Readonly<TwoPointState>): void {
@@ -122,6 +112,35 @@ class WideRate extends Rate {
   #stepToEarlier(slot: number, value: number, remainder: number): number {
     return counterStep(value, remainder, this.earlierValues[slot]!, this.earlierRemainder(slot));
   }
+}
+
+/** The growth over rows `[first, last]`, whose ends are not NULL. Subtracting first keeps the sum small. */
+function growthOf(data: Float64Array, first: number, last: number): number {
+  let before = data[first]!;
+  let growth = -before;
+  for (let i = first + 1; i <= last; i++) {
+    const value = data[i]!;
+    if (value !== value) continue;
+    if (value < before) growth += before;
+    before = value;
+  }
+  return growth + before;
+}
+
+/** The same if `data` has the rounded values of `integers`. */
+function wideGrowthOf(integers: Vector, data: Float64Array, first: number, last: number): number {
+  let before = data[first]!;
+  let beforeRemainder = remainderAt(integers, first);
+  let growth = 0;
+  for (let i = first + 1; i <= last; i++) {
+    const value = data[i]!;
+    if (value !== value) continue;
+    const remainder = remainderAt(integers, i);
+    growth += counterStep(before, beforeRemainder, value, remainder);
+    before = value;
+    beforeRemainder = remainder;
+  }
+  return growth;
 }
 
 export const rate: FunctionDefinition = {
