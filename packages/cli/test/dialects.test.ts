@@ -8,7 +8,8 @@ import { PROBE, SETTINGS, T, openDialectClient } from '../../coordinator/test/di
 import { attemptTool, runTool, type ToolName } from './local-tools.ts';
 
 const folder = temporaryFolder('dialects');
-const dnode = await startDnode(SETTINGS);
+// With this setting, the dialect decides a new database's `update`.
+const dnode = await startDnode({ ...SETTINGS, update: 0 });
 const { post, run, runIn, dialectAt, updateOf, createSums, expectSums } =
   await openDialectClient(dnode);
 

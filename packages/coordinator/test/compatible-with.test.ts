@@ -54,10 +54,10 @@ test('it changes only defaults', () => {
   expect(configOf('restfulDriverRowLimit 0\nrestfulRowLimit 5').restfulDriverRowLimit).toBe(0);
 });
 
-test('without it, only a recognized driver gets all rows, and types keep their names', async () => {
+test('without it, every client gets all rows, and types keep their names', async () => {
   const ask = await start('sqlDialect 3\nrestfulDialect 3');
   expect((await ask('describe d.t', DRIVER)).data[1][1]).toBe('BINARY');
-  expect(await ask('select * from d.t')).toMatchObject({ rows: 10_240, truncated: true });
+  expect((await ask('select * from d.t')).data).toHaveLength(ROWS);
   expect((await ask('select * from d.t', DRIVER)).data).toHaveLength(ROWS);
 });
 

@@ -5,7 +5,8 @@ import { expect, test } from 'vitest';
 import { SocketClient } from '../../websocket/test/websocket-client.ts';
 import { PROBE, ROOT, SETTINGS, T, VALUE, openDialectClient } from './dialect-client.ts';
 
-const dnode = await startDnode(SETTINGS);
+// With this setting, the dialect decides a new database's `update`.
+const dnode = await startDnode({ ...SETTINGS, update: 0 });
 const { post, run, runIn, dialectAt, updateOf, createSums, expectSums } =
   await openDialectClient(dnode);
 

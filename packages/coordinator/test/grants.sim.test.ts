@@ -794,10 +794,8 @@ describe('a new user', () => {
       expect(await user.code(text), text).toBe(NO_RIGHTS);
   });
 
-  test('without a privilege may write, and its creator is told', async () => {
-    expect((await root.ask(`create user u pass '${PASSWORD}'`)).warning).toContain(
-      'drop all databases',
-    );
+  test('with the privilege write may change every database', async () => {
+    await root.run(`create user u pass '${PASSWORD}' privilege write`);
     const user = new Login(dnode, 'u');
     await user.run('drop table plain');
     expect((await user.run('show privileges')).map((row) => row[4])).toEqual(

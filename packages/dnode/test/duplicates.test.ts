@@ -13,7 +13,7 @@ test('what a write has resolved stays so in replicas, splits and restores', asyn
   });
   const rows = (ts: number, v: number) =>
     `into d.a using d.s tags (1) values (${ts}, ${v}) d.b using d.s tags (2) values (${ts}, ${v})`;
-  await sql(first, 'create database d replica 2 quorum 2');
+  await sql(first, 'create database d replica 2 quorum 2 update 0');
   await sql(first, 'create table d.s (ts timestamp, v int) tags (g int)');
   for (const ts of [T, T + 1]) await sql(first, `insert ${rows(ts, 1)}`);
   await sql(first, 'flush database d');

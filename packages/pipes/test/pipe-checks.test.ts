@@ -189,7 +189,7 @@ describe.concurrent('a pipe', () => {
     await fails(
       plant,
       'centre',
-      "create database why precision 'ms' update 0 keep 3650 future 100",
+      "create database why precision 'ms' update 2 keep 3650 future 100",
     );
     await sql(centre, "create database why precision 'us'");
     expect(await refusal(plant, 'check pipe centre')).toContain(

@@ -12,7 +12,7 @@ const { plant, centre, token, databases, same, verdicts } = await startPair({
 
 describe.concurrent('a pipe', () => {
   test('copies the outcome of duplicates while update is altered', async () => {
-    await databases('altered');
+    await databases('altered', 'update 0');
     await run(centre, 'altered', 'alter database altered update 2');
     await run(
       plant,

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { startDnode } from '@tdnode/testcluster';
-import { endPoint } from '@tdnode/testkit';
+import { RECORDED_SETTINGS, endPoint } from '@tdnode/testkit';
 import { describe, expect, test } from 'vitest';
 import { LocalShell } from './local-shell.ts';
 
@@ -12,7 +12,7 @@ const recorded = path.resolve(
   '../../../conformance/shell/taos-s.txt',
 );
 
-const dnode = await startDnode();
+const dnode = await startDnode(RECORDED_SETTINGS);
 const user = new LocalShell(dnode);
 
 /** Creates `base.t` with one row, on demand, because the recording starts on an empty server. */

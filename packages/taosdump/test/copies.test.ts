@@ -179,7 +179,7 @@ test('a dump of all databases includes users, with their passwords and privilege
     'only root can read these database options, so dbs.sql omits them: replica',
   );
   expect(readFileSync(path.join(folder, 'reader/dbs.sql'), 'utf8')).toMatch(
-    /^create database .*owned keep 3650 precision 'ms' update 0;$/im,
+    /^create database .*owned keep 3650 precision 'ms' update 2;$/im,
   );
 });
 

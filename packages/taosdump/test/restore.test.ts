@@ -14,7 +14,8 @@ import { openCluster } from '../src/open-cluster.ts';
 import { runDump } from '../src/out/run-dump.ts';
 import { clusterSource } from '../src/source/dump-source.ts';
 
-const dnode = await startDnode();
+// Only a database that keeps its first rows reports duplicates.
+const dnode = await startDnode({ update: 0 });
 const T = Date.UTC(2024, 0, 1);
 const root = fs.mkdtempSync(path.join(tmpdir(), 'taosdump-restore-'));
 const folder = path.join(root, 'dump');

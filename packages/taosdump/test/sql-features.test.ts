@@ -23,7 +23,8 @@ import {
 } from '../../streams/test/windows.ts';
 import { LocalShell } from '../../taos/test/local-shell.ts';
 
-const { dnodes } = await startCluster({ dnodes: 2, settings: STREAM_DELAYS });
+// Under `update 0`, a repeated restore finds its rows in place, and writes none.
+const { dnodes } = await startCluster({ dnodes: 2, settings: { ...STREAM_DELAYS, update: 0 } });
 const dnode = dnodes[1]!;
 let folder: string;
 

@@ -214,10 +214,13 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
     // No file sets them, and their defaults are for new clusters.
     const differing = settings.filter(([, , , , differsOn]) => differsOn !== '');
     expect(Object.fromEntries(differing.map(([name, value]) => [name, value]))).toEqual({
+      ...(level < Level.unsetSettings && { driverDialect: '2' }),
       ...(level < Level.spreading && { autoSplit: '0' }),
       ...(level < Level.postgresDialect && { postgresResults: '0.3' }),
     });
-    const before = variables.filter(([name]) => String(name) in values);
+    // The earlier release has stored its own default.
+    expect(values).toMatchObject({ update: '2', restfulRowLimit: '0' });
+    const before = variables.filter(([name]) => String(name) in values && name !== 'update');
     expect(await sql(third, 'show variables')).toEqual(expect.arrayContaining(before));
 
     const created = await stopCreating();
