@@ -62,7 +62,9 @@ test.each([
   ['a site whose name leads here', { host: 'page.example', origin: 'http://page.example' }],
 ])('%s is refused, also from a listed network', async (_name, headers) => {
   await sql(dnode, "alter cluster defaultPasswordFrom '0.0.0.0/0,::/0'");
-  onTestFinished(async () => void (await sql(dnode, 'alter cluster reset defaultPasswordFrom')));
+  onTestFinished(async () => {
+    await sql(dnode, 'alter cluster reset defaultPasswordFrom');
+  });
   expect(await statusOf(headers)).toBe(503);
 });
 

@@ -31,6 +31,5 @@ async function postgres() {
   }
 }
 
-console.log(
-  JSON.stringify({ rest: await rest(), webSocket: await webSocket(), postgres: await postgres() }),
-);
+const responses = { rest: await rest(), webSocket: await webSocket(), postgres: await postgres() };
+process.stdout.write(JSON.stringify(responses));
