@@ -1,6 +1,6 @@
 /** The examples of the pages under docs, in order, on an empty server. */
 import { ManualRest } from '@tdnode/testcluster';
-import { until, type SqlResponse } from '@tdnode/testkit';
+import { USERS_DEFAULTS, until, type SqlResponse } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { readExamples, tableOf, type Example } from './sql-examples.ts';
 
@@ -58,7 +58,7 @@ function expectShown(response: SqlResponse, { shown }: Example): void {
 describe.each(runs)('$pages in dialect $sqlDialect', ({ pages, sqlDialect }) => {
   let server: ManualRest;
   beforeAll(async () => {
-    server = await ManualRest.open({ sqlDialect });
+    server = await ManualRest.open({ ...USERS_DEFAULTS, sqlDialect });
   });
   afterAll(() => server.close());
 
