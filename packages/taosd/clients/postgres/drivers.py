@@ -1,7 +1,6 @@
 """Checks a Python client against the rows of docs/connect/postgres/psql.md: drivers.py <client> <url>."""
 import asyncio
 import io
-import logging
 import sys
 from datetime import datetime, timedelta, timezone
 from unittest import TestCase
@@ -101,9 +100,8 @@ def check_pandas(pandas):
         equal(frame.to_sql("frame", engine, schema="scratch", if_exists=mode), 2)
         pandas.testing.assert_frame_equal(pandas.read_sql_table("frame", engine, "scratch", "ts"), frame)
     devices = pandas.DataFrame({"ts": START, "device": ["a", "b", "c"], "x": [1.5, 2.5, None]})
-    with TestCase().assertLogs("sqlalchemy.dialects.postgresql", logging.INFO) as logs:
+    with TestCase().assertRaisesRegex(__import__("sqlalchemy").exc.IntegrityError, "as tags"):
         devices.to_sql("flat", engine, schema="scratch", index=False)
-    equal("as tags" in logs.output[0], True)
     engine.execute("create table scratch.tagged (ts timestamptz, x float) tags (device text)")
     devices.to_sql("tagged", engine, schema="scratch", index=False, if_exists="append")
     stored = pandas.read_sql_query("select ts, device, x from scratch.tagged order by device", engine)
