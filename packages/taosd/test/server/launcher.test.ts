@@ -139,7 +139,7 @@ test('a running server needs none of its files', async () => {
   // More than the main thread merges itself, so a merge thread has to start.
   const sorted = await taosd.sql('select count(*) from (select ts, v from d.t order by v desc)');
   expect(sorted).toMatchObject({ data: [[200_000]] });
-  expect(await taosd.sql('select v from d.t order by v desc')).toMatchObject({ rows: 100_000 });
+  expect(await taosd.sql('select v from d.t order by v desc')).toMatchObject({ rows: 200_000 });
   const headers = { authorization: `Basic ${btoa('root:taosdata')}`, accept: 'text/html,*/*' };
   for (const page of ['/', '/metrics', '/-/ready'])
     expect((await fetch(taosd.rest + page, { headers })).status, page).toBe(200);
