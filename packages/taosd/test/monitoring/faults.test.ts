@@ -9,6 +9,9 @@ import type { Taosd } from '../harness.ts';
 let cluster: TestCluster;
 const open = useBrowser(() => cluster.first);
 
+/** Admits the default password in `scrape`. */
+const SCRAPER = { defaultPasswordFrom: '127.0.0.1,::1' };
+
 /** A scrape that needs a password, like one from another host. */
 async function scrape({ rest }: Taosd): Promise<string> {
   const headers = { via: 'proxy', authorization: `Basic ${btoa('root:taosdata')}` };
@@ -26,7 +29,10 @@ function untilAlive(): Promise<void> {
 }
 
 test('a hung disk shows in SQL, the metrics and the console', async (context) => {
-  cluster = new TestCluster({ numOfMnodes: 1, electionTimeout: 3000 }, faultyTaosd(context));
+  cluster = new TestCluster(
+    { ...SCRAPER, numOfMnodes: 1, electionTimeout: 3000 },
+    faultyTaosd(context),
+  );
   onTestFinished(() => cluster.dispose());
   const first = await cluster.join();
   await cluster.join();
@@ -63,7 +69,7 @@ test('a hung disk shows in SQL, the metrics and the console', async (context) =>
 });
 
 test('without an mnode leader, a dnode names its lost peers and marks the old state', async () => {
-  cluster = await clusterOf(3, { numOfMnodes: 3, httpWorkers: 2 });
+  cluster = await clusterOf(3, { ...SCRAPER, numOfMnodes: 3, httpWorkers: 2 });
   const [first, ...lost] = cluster.dnodes as [Taosd, ...Taosd[]];
   await until(async () => expect(await sql(first, 'show mnodes')).toHaveLength(3));
   await createTable();

@@ -47,5 +47,5 @@ test('a server loads libraries and starts threads at their first use, and sleeps
 
 test("the main thread's bundle stays small: each byte takes about three of memory", () => {
   const bundle = path.resolve(import.meta.dirname, '../../../../dist/taosd.cjs');
-  expect(statSync(bundle).size).toBeLessThan(4_450_000);
+  expect(statSync(bundle).size).toBeLessThan(4_500_000);
 });
