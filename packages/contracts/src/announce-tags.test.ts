@@ -1,7 +1,6 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { unannouncedTags, withAnnouncedTags } from './announce-tags.ts';
-import { Level } from './levels.ts';
 
 const ASSIGNMENT = { uid: 7, schemaUid: 1, colId: 1, value: 5 };
 
@@ -14,7 +13,7 @@ async function stepsOf(level: number, learnsAtMs: number, refusal = unannouncedT
       assignTags: async () => void steps.push('announce'),
       tagsChanged: async () => void steps.push('changed'),
     },
-    featureLevel: () => (nowMs >= learnsAtMs ? Level.tagHistories : level),
+    featureLevel: () => (nowMs >= learnsAtMs ? 40 : level),
     clock: { monotonic: () => nowMs, sleep: async (ms: number) => void (nowMs += ms) },
   };
   await withAnnouncedTags(announcer, 2, [ASSIGNMENT], async (proof) => {
@@ -25,13 +24,13 @@ async function stepsOf(level: number, learnsAtMs: number, refusal = unannouncedT
 }
 
 test('a dnode that is refused waits until it knows the level, and then announces the value', async () => {
-  expect(await stepsOf(Level.tagHistories, 0)).toBe('announce stored changed');
-  expect(await stepsOf(Level.tagDirectory - 1, 10_000)).toBe('refused announce stored changed');
-  expect(await stepsOf(Level.tagDirectory, 500)).toBe('announce refused announce stored changed');
+  expect(await stepsOf(40, 0)).toBe('announce stored changed');
+  expect(await stepsOf(39 - 1, 10_000)).toBe('refused announce stored changed');
+  expect(await stepsOf(39, 500)).toBe('announce refused announce stored changed');
 });
 
 test('it gives up if it never learns the level, and repeats no write that failed otherwise', async () => {
-  expect(await stepsOf(Level.tagDirectory - 1, Infinity)).toBe('refused failed');
+  expect(await stepsOf(39 - 1, Infinity)).toBe('refused failed');
   const timeout = new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL);
-  expect(await stepsOf(Level.tagDirectory - 1, 500, timeout)).toBe('refused failed');
+  expect(await stepsOf(39 - 1, 500, timeout)).toBe('refused failed');
 });

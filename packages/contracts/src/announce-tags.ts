@@ -4,7 +4,6 @@
  */
 import { ErrorCode, TaosError, type Clock, type TagValue, type VgId } from '@tdnode/common';
 import type { Change } from './changes.ts';
-import { Level } from './levels.ts';
 import type { DirectoryService } from './services/directory.ts';
 import { valueHashOf } from './tag-value-hash.ts';
 
@@ -34,7 +33,7 @@ type WriteTags = (proof: readonly Change[]) => Promise<unknown>;
 /** The error of a vnode that guards its tags, for a payload without the change `announced`. */
 export function unannouncedTags(): TaosError {
   return new TaosError(ErrorCode.TDB_INVALID_ACTION, undefined, {
-    detail: `the cluster has feature level ${Level.tagHistories}, and the dnode that sets this tag has not learned that yet; check that it reaches the mnodes, and try again`,
+    detail: `the cluster has feature level ${40}, and the dnode that sets this tag has not learned that yet; check that it reaches the mnodes, and try again`,
   });
 }
 
@@ -60,9 +59,9 @@ export async function withAnnouncedTags(
     valueHash: value === null ? undefined : valueHashOf(value),
   }));
   const attempt = async (level: number): Promise<void> => {
-    const isAnnounced = level >= Level.tagDirectory;
+    const isAnnounced = level >= 39;
     if (isAnnounced) await directory.assignTags({ vgId: target, tags });
-    await write(level >= Level.tagHistories ? [{ kind: 'announced' }] : []);
+    await write(level >= 40 ? [{ kind: 'announced' }] : []);
     if (isAnnounced) await directory.tagsChanged({ vgId: target });
   };
   const level = announcer.featureLevel();
@@ -70,7 +69,7 @@ export async function withAnnouncedTags(
     await attempt(level);
   } catch (error) {
     const isRefused = error instanceof TaosError && error.code === ErrorCode.TDB_INVALID_ACTION;
-    if (!isRefused || level >= Level.tagHistories) throw error;
+    if (!isRefused || level >= 40) throw error;
     // The cluster's feature level has risen, and this dnode has not learned that yet. The vnode has
     // stored nothing, so a retry is safe.
     if (!(await hasLearnedLevel(announcer))) throw error;
@@ -80,7 +79,7 @@ export async function withAnnouncedTags(
 
 async function hasLearnedLevel({ featureLevel, clock }: TagAnnouncer): Promise<boolean> {
   const deadline = clock.monotonic() + LEVEL_WAIT_MS;
-  while (featureLevel() < Level.tagHistories) {
+  while (featureLevel() < 40) {
     if (clock.monotonic() >= deadline) return false;
     await clock.sleep(LEVEL_POLL_MS);
   }

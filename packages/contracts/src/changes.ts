@@ -76,7 +76,7 @@ export const change = withOwnLevel(
     dropStable: variant(4, { uid: f64 }),
     setTag: variant(5, { uid: f64, colId: u16, value: tagValue }),
     /** Renames a table or supertable. */
-    rename: variant(19, { uid: f64, name: string }, { since: Level.renames }),
+    rename: variant(19, { uid: f64, name: string }, { since: 37 }),
     /** Deletes the rows in `[from, to]` of a table, or of all child tables of a supertable. */
     deleteRows: variant(6, {
       uid: f64,
@@ -84,9 +84,9 @@ export const change = withOwnLevel(
       from: f64,
       to: f64,
       /** A continuous query takes back a result, so those that read it must follow. */
-      isRetraction: since(Level.retractions, bool),
+      isRetraction: since(36, bool),
       /** The sender knows that the table is dropped, so that is no reason to refuse. */
-      isDropped: since(Level.droppedDeletes, bool),
+      isDropped: since(39, bool),
       /** Only in retention records: the child tables that it leaves out. */
       exceptUids: since(Level.measuredCuts, uids),
       /** The rows are copies that a merge has made and no client has seen, so no feed reports it. */
@@ -115,17 +115,17 @@ export const change = withOwnLevel(
     /** The deletes of this payload were planned after the vgroup's split to `lastSplit`. */
     placement: variant(13, { lastSplit: u32 }),
     /** Replaces the set of tables whose writes wait while the mnode decides whether they have expired. */
-    seal: variant(21, { uids }, { since: Level.tableExpiry }),
+    seal: variant(21, { uids }, { since: 37 }),
     /** Only in retention records, like the next. */
-    setExpiry: variant(24, { uid: f64, expiry: schemaExpiry }, { since: Level.retentionCutoff }),
+    setExpiry: variant(24, { uid: f64, expiry: schemaExpiry }, { since: 37 }),
     /** From here on, each `removedBefore` also covers the removals of lower feature levels. */
-    trackRemovals: variant(25, {}, { since: Level.retentionCutoff }),
+    trackRemovals: variant(25, {}, { since: 37 }),
     /** First in a payload that a pipe has copied from the database with this id. */
-    copy: variant(14, { copiedFrom: f64 }, { since: Level.pipes }),
+    copy: variant(14, { copiedFrom: f64 }, { since: 36 }),
     /** Last in a payload that may be sent again. The vnode applies each number of a sender once. */
-    once: variant(15, { sender: f64, number: f64 }, { since: Level.changeIds }),
+    once: variant(15, { sender: f64, number: f64 }, { since: 37 }),
     /** Only in the meta log: a submit has replaced or erased rows, which that log does not list. */
-    corrected: variant(16, {}, { since: Level.corrections }),
+    corrected: variant(16, {}, { since: 37 }),
     /**
      * Saves the rows that this payload deletes in the undo log, and with them the windows of
      * `rollups` that begin before `before`. All deletes of the payload have the same range and
@@ -134,10 +134,10 @@ export const change = withOwnLevel(
     keepDeleted: variant(
       26,
       { undoId: f64, rollups: list(struct({ uid: f64, before: f64 })) },
-      { since: Level.undo },
+      { since: 38 },
     ),
     /** The undo log discards the statements with ids below `nextId`, except for `keptIds`. */
-    trimUndoLog: variant(27, { nextId: f64, keptIds: uids }, { since: Level.undo }),
+    trimUndoLog: variant(27, { nextId: f64, keptIds: uids }, { since: 38 }),
     /** Replaces the list of a schema's dropped columns whose values stay in its rows. */
     keepColumns: variant(
       28,
@@ -145,18 +145,18 @@ export const change = withOwnLevel(
         uid: f64,
         columns,
         /** A dropped column or tag is back with its values. */
-        hasReturned: since(Level.returnedColumns, bool),
+        hasReturned: since(39, bool),
       },
-      { since: Level.undo },
+      { since: 38 },
     ),
     /**
      * From here on, the vnode refuses a `setTag` that the mnode has not been told of (see
      * `announced`). `number` is this change's own number in the mnode's stream, or 0 if the mnode
      * will not read the vnode's tag values afterwards.
      */
-    guardTags: variant(29, { number: f64 }, { since: Level.tagHistories }),
+    guardTags: variant(29, { number: f64 }, { since: 40 }),
     /** The mnode knows the values that this payload's `setTag` changes assign. */
-    announced: variant(30, {}, { since: Level.tagHistories }),
+    announced: variant(30, {}, { since: 40 }),
     /** Raises a schema's `removedBefore`, because it gets a table that has lost rows elsewhere. */
     inheritRemoval: variant(31, { uid: f64, removedBefore: f64 }, { since: Level.exactMerges }),
   }),

@@ -5,7 +5,6 @@
 import type { AnyCall } from './call.ts';
 import { change } from './changes.ts';
 import { failureShape } from './failure.ts';
-import { Level } from './levels.ts';
 import { sdbRecord } from './records/record.ts';
 import { callsWithFallback, untypedCalls } from './release-0.2/fallbacks.ts';
 import { isStream } from './service.ts';
@@ -59,6 +58,6 @@ export function describeLevel(level: number): string[] {
       return `${call.name}/${call.since} ${call.cluster}: ${call.request.describe(level)} -> ${response}`;
     });
   const shapes = Object.entries(otherShapes).map(([key, one]) => `${key}: ${one.describe(level)}`);
-  if (level >= Level.sharedFragments) shapes.push(`sharedQuery: ${sharedQuery.describe(level)}`);
+  if (level >= 39) shapes.push(`sharedQuery: ${sharedQuery.describe(level)}`);
   return [...calls, ...shapes].sort();
 }

@@ -330,6 +330,12 @@ export const Level = {
   tableWatches: 41,
 } as const;
 
+/**
+ * The lowest level at which this build runs, which is that of the last release. Older state is
+ * migrated to it before anything is served, so no code needs to check for it.
+ */
+export const OLDEST_LEVEL = 40;
+
 /** The highest level that this build supports. */
 export const BUILD_LEVEL: number = Math.max(...Object.values(Level));
 
@@ -338,7 +344,7 @@ export const BUILD_LEVEL: number = Math.max(...Object.values(Level));
  * that the dnode accepts.
  */
 export function versionWithLevel(version: string, maxLevel = BUILD_LEVEL): string {
-  return `${version}+${Math.max(Level.base, Math.min(BUILD_LEVEL, maxLevel))}`;
+  return `${version}+${Math.min(BUILD_LEVEL, maxLevel)}`;
 }
 
 /**
@@ -352,5 +358,5 @@ export function levelOfVersion(reported: string): number {
 /** Reads the cluster's level from the byte in which a dnode publishes it to all its threads. */
 export function sharedLevel(buffer: SharedArrayBuffer): () => number {
   const cell = new Uint8Array(buffer);
-  return () => Math.max(Level.base, Atomics.load(cell, 0));
+  return () => Math.max(OLDEST_LEVEL, Atomics.load(cell, 0));
 }

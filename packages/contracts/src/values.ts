@@ -44,7 +44,6 @@ import {
   type TagValue,
   type VgId,
 } from '@tdnode/common';
-import { Level } from './levels.ts';
 import { MAX_LARGE_BYTES } from './limits.ts';
 
 const MAX_RESULT_COLUMNS = 4_500;
@@ -101,10 +100,10 @@ export const dialectByte = checkedByte<SqlDialect>('dialect', isSqlDialect);
 /** The number of a dialect, between dnodes or stored. */
 export const sqlDialect: Shape<SqlDialect> = {
   ...dialectByte,
-  levels: [Level.postgresDialect, Level.recordedDialect],
+  levels: [37, 38],
   levelOf(dialect) {
-    if (isPostgresDialect(dialect)) return Level.postgresDialect;
-    return dialect === 33 ? Level.recordedDialect : 0;
+    if (isPostgresDialect(dialect)) return 37;
+    return dialect === 33 ? 38 : 0;
   },
 };
 
@@ -137,7 +136,7 @@ export function tagList<T>(item: Shape<T>): Shape<readonly T[]> {
   const wide = list(item, TAGS_MAX + 1);
   return {
     ...wide,
-    describe: (level) => (level >= Level.wideTags ? wide : narrow).describe(level),
+    describe: (level) => (level >= 40 ? wide : narrow).describe(level),
   };
 }
 
@@ -252,10 +251,10 @@ export const dbOptions = structOf<DbOptions>({
   precision,
   future: optional(count),
   vgroups: transient<number>(),
-  alteredUpdate: since(Level.duplicateRules, count),
-  tracksRemovals: advisory(Level.retentionCutoff, bool),
-  maxSize: since(Level.sizeLimits, f64),
-  sizeShare: since(Level.sizeLimits, f64),
+  alteredUpdate: since(37, count),
+  tracksRemovals: advisory(37, bool),
+  maxSize: since(40, f64),
+  sizeShare: since(40, f64),
 });
 
 /** A column of a result, as `column_meta` prints it. */

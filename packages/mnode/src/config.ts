@@ -33,7 +33,7 @@ export interface MnodeConfig {
   readonly backup: BackupConfig;
   /** Root's password in a cluster that this mnode creates. */
   readonly firstPassword?: string;
-  /** taos.cfg `maxFeatureLevel`. If omitted, a new cluster begins at the base level. */
+  /** taos.cfg `maxFeatureLevel`. If omitted, a new cluster begins at `OLDEST_LEVEL`. */
   readonly maxFeatureLevel?: number;
   /** This build's version, in the format that dnodes report. */
   readonly version: string;

@@ -21,7 +21,8 @@ import {
   type VgId,
 } from '@tdnode/common';
 import {
-  Level,
+  BUILD_LEVEL,
+  OLDEST_LEVEL,
   directoryCalls,
   feedCalls,
   lookUpInTwoCalls,
@@ -368,18 +369,16 @@ class LocalMnode implements Mnode {
   async #createCluster(): Promise<void> {
     const { sdb, clock, dnode, logger, config, cluster } = this.#context;
     const created = clock.now();
-    // The cluster's first batch must include root's SCRAM verifier, which cannot be derived later,
-    // and the settings, without which the cluster would count as upgraded from an older release.
-    // Both need a feature level, so the level is raised first.
-    const level = Math.min(config.maxFeatureLevel ?? Level.base, Level.clusterSettings);
-    if (level > Level.base) await sdb.propose([{ kind: 'setFeatureLevel', level }]);
+    // Root's SCRAM verifier and the settings need a level, so it is logged before the first batch.
+    const level = Math.min(config.maxFeatureLevel ?? OLDEST_LEVEL, BUILD_LEVEL);
+    await sdb.propose([{ kind: 'setFeatureLevel', level }]);
     const users = await firstUsers(this.#context, created);
     await sdb.propose([
       { kind: 'cluster', id: randomUUID(), created },
       { kind: 'putDnode', dnode: foundingDnode(dnode, created) },
       { kind: 'putMnode', mnode: { dnodeId: dnode.id, created, life: 0 } },
       ...users.map((user) => ({ kind: 'putUser' as const, user })),
-      ...cluster.settings.foundingRecords(config.maxFeatureLevel ?? Level.base),
+      ...cluster.settings.foundingRecords(level),
     ]);
     logger.info('MND', `created a new cluster, ${sdb.state.clusterId}`);
   }

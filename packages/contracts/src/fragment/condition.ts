@@ -14,7 +14,6 @@ import {
   type TypeOf,
   type UnionOf,
 } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 import { tagValue } from '../values.ts';
 import { program } from './program.ts';
 
@@ -41,7 +40,7 @@ const test = union({
   like: variant(2, {
     pattern: copiedBytes,
     characters: bool,
-    isExact: since(Level.postgresDialect, bool),
+    isExact: since(37, bool),
   }),
   null: variant(3, { negated: bool }),
   names: variant(4, { names: list(string) }),

@@ -96,9 +96,9 @@ const functionCall = struct({
   /** A window in which a table has no value takes its last known one. */
   carries: bool,
   /** The state of a sum of doubles says whether it has values, and that of `spread` has unrounded integers. */
-  hasExactState: since(Level.exactStates, bool),
+  hasExactState: since(39, bool),
   /** The state of a distinct aggregate is binary, and that of an exact percentile may count its values. */
-  hasTypedState: since(Level.typedStates, bool),
+  hasTypedState: since(40, bool),
   /** The state of a rate or a variance has further columns, for the digits of 64-bit integers that a double lacks. */
   hasWideState: since(Level.wideStates, bool),
 });
@@ -120,11 +120,11 @@ const interpolation = struct({
   /** For the mode `value`: the value of each function. */
   values: list(tagValue),
   /** The points are this many months and days apart on the zone's clock, instead of `step`. */
-  clock: since(Level.calendarInterpolation, struct({ months: f64, days: f64, zone: string })),
+  clock: since(36, struct({ months: f64, days: f64, zone: string })),
   /** For the mode `prev`: the next row is taken if it is nearer, or the only one. */
-  takesNearer: since(Level.nearestInterpolation, bool),
+  takesNearer: since(36, bool),
   /** For the modes `prev` and `next`: a row that is more ticks away gives `values` instead of its own. */
-  within: since(Level.recordedDialect, f64),
+  within: since(38, f64),
 });
 export type Interpolation = TypeOf<typeof interpolation>;
 
@@ -185,14 +185,14 @@ const stateColumn = struct({
   colId: f64,
   type: sqlType,
   /** Windows that begin before this time have no state in this column. */
-  from: advisory(Level.rollupCoverage, f64),
+  from: advisory(38, f64),
   /**
    * For a sum, the column that counts its values. A NULL beside a count above 0 is an overflow of
    * integers or, for a call that `hasExactState`, a sum of opposite infinities.
    */
-  countColId: advisory(Level.rollupCoverage, f64),
+  countColId: advisory(38, f64),
   /** It stores another function than the call's, as a mean does for a sum. */
-  isSubstitute: since(Level.sharedStates, bool),
+  isSubstitute: since(38, bool),
 });
 
 /** A rollup whose stored states an aggregate may merge in place of raw rows. */
@@ -210,7 +210,7 @@ const rollupRead = struct({
   /** The states of the windows before this time reflect all records before this feed position. */
   computed: maybe(struct({ before: f64, offset: f64, history: maybe(feedHistory) })),
   /** Set if the fragment also names the base of this recursive rollup. */
-  base: advisory(Level.rollupCoverage, rollupBase),
+  base: advisory(38, rollupBase),
 });
 export type RollupRead = TypeOf<typeof rollupRead>;
 
@@ -224,7 +224,7 @@ const rescaling = struct({
 /** In a fragment with a `Rescaling`, all times are in the precision `wanted`. */
 export type Rescaling = TypeOf<typeof rescaling>;
 
-const rescaled = { rescaling: since(Level.mixedPrecisions, rescaling) };
+const rescaled = { rescaling: since(38, rescaling) };
 
 const common = {
   tables,
@@ -267,9 +267,9 @@ export const fragments = {
     /** Maximum number of rows needed per table. */
     tableLimit: maybe(f64),
     /** Only these rows are needed. More may be returned, and only ties keep their order. */
-    top: since(Level.topRows, topRows),
+    top: since(36, topRows),
     /** Only these rows are needed, though more may be returned. */
-    near: advisory(Level.nearRows, nearRows),
+    near: advisory(38, nearRows),
     ...rescaled,
   }),
   /** Functions of consecutive rows, computed per table, with other outputs of the same rows. */
@@ -283,7 +283,7 @@ export const fragments = {
     /** Maximum number of rows needed per table. */
     limit: maybe(f64),
     /** From this position in each table on, rows without a result are returned too. 0 or 1. */
-    keepsFrom: since(Level.seriesKeepsFrom, count),
+    keepsFrom: since(36, count),
     ...rescaled,
   }),
   /** One row per table, of tags and names only. */
@@ -315,12 +315,12 @@ export const fragments = {
     lookBack: maybe(lookBack),
     /** Only these windows of each group are needed, though more may be returned. */
     windowLimit: maybe(windowLimit),
-    pieces: advisory(Level.aggregatePieces, pieces),
+    pieces: advisory(36, pieces),
     /** The coarsest first. */
-    rollups: since(Level.rollups, list(rollupRead)),
+    rollups: since(37, list(rollupRead)),
     ...rescaled,
     /** The order in which groups by a column appear does not matter, so tables may be read in any order. */
-    ignoresAppearance: advisory(Level.freeOrder, bool),
+    ignoresAppearance: advisory(40, bool),
   }),
 };
 

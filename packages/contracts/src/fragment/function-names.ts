@@ -19,9 +19,8 @@ export const scalarName = nameFrom({
     starts_with, strpos, substr, substring, substring_index, tan, time_bucket, timediff,
     timetruncate, to_char, to_iso8601, to_json, to_timestamp, to_unixtimestamp, trim, trunc,
     truncate, upper, week, weekday, weekofyear, year, |, ||, ~`),
-  [Level.conversionFunctions]: names(`epoch time, keyed text, lenient cast, may hold, number pair`),
-  // A level has one entry, so this is also that of `cols`.
-  [Level.postgresDialect]: names(`
+  36: names(`epoch time, keyed text, lenient cast, may hold, number pair`),
+  37: names(`
     pg %, pg *, pg +, pg -, pg /, pg acos, pg acosh, pg age, pg as, pg ascii, pg asin, pg asinh,
     pg atanh, pg cbrt, pg chr, pg clock, pg concat_ws, pg cosh, pg cot, pg date, pg decimal,
     pg difference, pg exp, pg gcd, pg greatest, pg hex, pg initcap, pg instant, pg interval,
@@ -33,7 +32,7 @@ export const scalarName = nameFrom({
     pg round integer, pg rpad, pg rtrim,
     pg shift, pg sinh, pg split_part, pg sqrt, pg substr, pg tanh, pg time to_char, pg to_hex,
     pg translate, pg trunc, pg width_bucket, pg write, row value`),
-  [Level.zonedBuckets]: names(`pg zoned bucket`),
+  40: names(`pg zoned bucket`),
   // This is also the entry of `integersAsDoubles` and `storedCasts`.
   [Level.labelValues]: names(`as double, label_value, stored as`),
 });
@@ -49,20 +48,17 @@ export const aggregateName = nameFrom({
     last, last_max, last_row, leastsquares, mavg, max, median, min, mode, percentile,
     percentile_nearest, rate, sample, spread, statecount, stateduration, std, stddev, stddev_pop,
     stddev_samp, sum, tail, time_in_state, top, twa, twa_step, unique, var_pop, var_samp, variance`),
-  [Level.distinctAndPairAggregates]: names(`
+  36: names(`
     avg distinct, corr, covar_pop, covar_samp, string_agg, string_agg distinct, sum distinct,
     unique with null`),
-  // A level has one entry, so this is also that of `counterTolerance` and `cols`.
-  [Level.rollups]: names(`
+  37: names(`
     first_time, increase with tolerance, last_time, percentile_disc, regr_avgx, regr_avgy,
     regr_count, regr_intercept, regr_r2, regr_slope, regr_sxx, regr_sxy, regr_syy,
     pg interval avg, pg interval sum,
     value at first, value at last, value at least`),
-  // This is also the entry of `rollupCounters` and `recordedDialect`.
-  [Level.rollupCoverage]: names(`
+  38: names(`
     bottom or null, elapsed sliding, increase_within, sample or null, sum or null, top or null,
     twa sliding, twa_area, value at mode`),
-  // This is also the entry of `bucketQuantiles`.
-  [Level.seriesRates]: names(`histogram_quantile, rate by series`),
+  40: names(`histogram_quantile, rate by series`),
   [Level.seriesInstantRates]: names(`irate by series`),
 });

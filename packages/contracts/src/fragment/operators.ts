@@ -20,7 +20,6 @@ import {
   type TypeOf,
   type UnionOf,
 } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 import { sqlType, tagValue } from '../values.ts';
 import { aggregateFragment, aggregateShape } from './fragment.ts';
 import { program, type Program } from './program.ts';
@@ -76,7 +75,7 @@ const aggregateOrder = struct({
    */
   entries: list(struct({ by: oneOf('time', 'value'), descending: bool })),
   /** Nothing above depends on this order, so the rows may come in any other. */
-  isFree: advisory(Level.freeOrder, bool),
+  isFree: advisory(40, bool),
 });
 export type AggregateOrder = TypeOf<typeof aggregateOrder>;
 

@@ -10,7 +10,6 @@ import {
   variant,
   type TypeOf,
 } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 import { precision, sqlType, tagValue } from '../values.ts';
 import { scalarName } from './function-names.ts';
 
@@ -27,7 +26,7 @@ const step = union({
     args: list(count),
     type: sqlType,
     bytes: f64,
-    zone: since(Level.views, string),
+    zone: since(36, string),
   }),
 });
 export type Step = TypeOf<typeof step>;

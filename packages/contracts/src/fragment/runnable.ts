@@ -12,7 +12,6 @@ import {
   type Member,
   type TypeOf,
 } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import { batchOf, precision, sqlType, tagValue } from '../values.ts';
 import { condition } from './condition.ts';
@@ -87,15 +86,15 @@ export const runnableFragment = union({
       /** The share of the source's memory budget at which operators spill. */
       memoryShare: f64,
       /** With a `counted` source: one more batch follows the counters, with a row for each operator. */
-      isMeasured: since(Level.measuredParts, bool),
+      isMeasured: since(40, bool),
     },
-    { since: Level.planParts },
+    { since: 39 },
   ),
   /** The rows of many supertables. Each frame is a sequence of `tableRows` instead of a batch. */
   supertables: variant(
     254,
     { ...bounds, groups: list(supertableGroup), memoryBudgetBytes: f64 },
-    { since: Level.supertablesFragment },
+    { since: 36 },
   ),
   ...counted,
 });

@@ -3,7 +3,6 @@
  * `scan.columns`.
  */
 import { count, f64, since, string, union, variant, type Member, type TypeOf } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 import { precision } from '../values.ts';
 
 const intervals = {
@@ -22,7 +21,7 @@ const intervals = {
     zone: string,
     precision,
     /** If set, a window begins every `step`, as for the variant `days`, and `offsetMonths` is 0. */
-    step: since(Level.recordedDialect, f64),
+    step: since(38, f64),
   }),
 };
 

@@ -14,7 +14,6 @@ import {
   variant,
   type TypeOf,
 } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 import { sqlDialect } from '../values.ts';
 
 /** Ms since 1970, or undefined. */
@@ -44,7 +43,7 @@ const rule = struct({
   /** Empty means all targets. */
   targets: list(string),
   /** Omitted while it runs. */
-  isPaused: since(Level.pausedAlerts, bool),
+  isPaused: since(37, bool),
 });
 export type AlertRule = TypeOf<typeof rule>;
 

@@ -115,7 +115,7 @@ export const clusterRecords = {
   cluster: variant(1, { id: string, created: f64 }),
   dropDnode: variant(5, { id: u32 }),
   putDnode: variant(14, { dnode }, { alternatives: [{ tag: 4, fields: { dnode: plainDnode } }] }),
-  markDnode: variant(80, { id: u32, marks: dnodeMarks }, { since: Level.dnodeMarks }),
+  markDnode: variant(80, { id: u32, marks: dnodeMarks }, { since: 37 }),
   putMnode: variant(15, { mnode }),
   dropMnode: variant(16, { dnodeId: u32 }),
   /** Makes every mnode write a checkpoint at this version. It is the last record of its batch. */
@@ -124,7 +124,7 @@ export const clusterRecords = {
    * First in each WAL record of a batch that spans several. `firstVersion` is that of the first
    * part. The last part has no other record.
    */
-  batchPart: variant(160, { firstVersion: f64, isLast: bool }, { since: Level.batchParts }),
+  batchPart: variant(160, { firstVersion: f64, isLast: bool }, { since: 40 }),
   skipIds: variant(24, { ids: skippedIds }),
   /** Lower ids are never assigned again. `db` is empty. */
   reserveIds: variant(44, { db: string, nextVgId: u32, nextUid: f64 }),
@@ -133,7 +133,7 @@ export const clusterRecords = {
     56,
     { level: u8 },
     {
-      since: Level.levelRecord,
+      since: 36,
       alternatives: [
         { tag: 35, fields: { level: baseLevel }, isFor: ({ level }) => level === Level.base },
       ],

@@ -10,7 +10,6 @@ import {
   variant,
   type TypeOf,
 } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 
 /** The source's id of something that is known only by its name. */
 export const NO_SOURCE_ID = 0;
@@ -62,7 +61,7 @@ export const copiesChange = {
 };
 
 /** The variant of `sdbRecord`. */
-export const copyRecords = { putCopies: variant(126, copiesChange, { since: Level.pipeIds }) };
+export const copyRecords = { putCopies: variant(126, copiesChange, { since: 37 }) };
 
 /** Ends the name of a table or column with this id, once it has made way for another copy. */
 export function asideSuffix(id: number): string {

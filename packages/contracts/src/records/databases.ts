@@ -20,7 +20,6 @@ import {
 } from '@tdnode/codec';
 import { SqlType, type DbOptions, type Schema } from '@tdnode/common';
 import { createPayload } from '../changes.ts';
-import { Level } from '../levels.ts';
 import { schema, uids } from '../values.ts';
 
 const PRECISIONS = ['ms', 'us', 'ns'] as const;
@@ -45,10 +44,10 @@ const options = mapped(
     minRows: u32,
     maxRows: u32,
     fsync: u32,
-    vgroups: since(Level.vgroupsOption, u16),
-    alteredUpdate: since(Level.duplicateRules, u8),
-    tracksRemovals: since(Level.retentionCutoff, bool),
-    maxSize: since(Level.sizeLimits, f64),
+    vgroups: since(37, u16),
+    alteredUpdate: since(37, u8),
+    tracksRemovals: since(37, bool),
+    maxSize: since(40, f64),
     sizeShare: transient<number>(),
     future: trailing(u32),
   }),
@@ -116,14 +115,14 @@ function hasJsonOrVarbinary({ columns, tags }: Schema): boolean {
 export const databaseRecords = {
   /** Creates a database, or replaces its options. */
   putDb: variant(6, { name: string, created: f64, options }),
-  setAutomaticReplica: variant(87, { db: string, replica: u8 }, { since: Level.monitorReplicas }),
+  setAutomaticReplica: variant(87, { db: string, replica: u8 }, { since: 37 }),
   /** From now on, the database is evened out by its load instead of by scores. */
-  markSpread: variant(88, { db: string }, { since: Level.spreading }),
+  markSpread: variant(88, { db: string }, { since: 38 }),
   dropDb: variant(7, { name: string, vgIds: list(u32) }),
   /** The grants on the database follow it. */
-  renameDb: variant(94, { name: string, newName: string }, { since: Level.renames }),
+  renameDb: variant(94, { name: string, newName: string }, { since: 37 }),
   /** Renames a table or supertable. */
-  renameTable: variant(95, { db: string, name: string, newName: string }, { since: Level.renames }),
+  renameTable: variant(95, { db: string, name: string, newName: string }, { since: 37 }),
   /** Creates or replaces the schema of a supertable or a normal table. */
   putSchema: variant(9, schemaFields, {
     alternatives: [
@@ -143,42 +142,30 @@ export const databaseRecords = {
   setTagIndexes: variant(
     140,
     { db: string, uid: f64, indexes: list(struct({ name: string, tagId: u32, created: f64 })) },
-    { since: Level.recordedDialect },
+    { since: 38 },
   ),
   /** Sets a supertable's `schema_lock`. */
-  setSchemaLock: variant(
-    152,
-    { db: string, uid: f64, isLocked: bool },
-    { since: Level.schemaLocks },
-  ),
+  setSchemaLock: variant(152, { db: string, uid: f64, isLocked: bool }, { since: 39 }),
   /** Counts child or normal tables for the user who has created them. */
   setCreator: variant(
     153,
     { db: string, user: string, runs: list(struct({ firstUid: f64, count: u32 })) },
-    { since: Level.userUsage },
+    { since: 39 },
   ),
   /** Sets the comment of a table or supertable. An empty one removes it. */
-  setComment: variant(
-    61,
-    { db: string, uid: f64, comment: string },
-    { since: Level.tableComments },
-  ),
+  setComment: variant(61, { db: string, uid: f64, comment: string }, { since: 36 }),
   /** Sets `expire_tables`. `setAt` is the time at which it or `keep` was last set. */
-  setTableExpiry: variant(98, { db: string, isOn: bool, setAt: f64 }, { since: Level.tableExpiry }),
+  setTableExpiry: variant(98, { db: string, isOn: bool, setAt: f64 }, { since: 37 }),
   /** It is committed before the rows are removed. */
-  setSizeCut: variant(166, { db: string, cut: sizeCut }, { since: Level.sizeLimits }),
+  setSizeCut: variant(166, { db: string, cut: sizeCut }, { since: 40 }),
   /** Sets the `ttl` of a child or normal table, which counts from `setAt`. 0 days remove it. */
-  setTtl: variant(
-    99,
-    { db: string, uid: f64, days: u32, setAt: f64 },
-    { since: Level.tableExpiry },
-  ),
+  setTtl: variant(99, { db: string, uid: f64, days: u32, setAt: f64 }, { since: 37 }),
   /** Replaces the sealed tables of a vgroup; see the change `seal`. */
-  setSealed: variant(100, { db: string, vgId: u32, uids }, { since: Level.tableExpiry }),
+  setSealed: variant(100, { db: string, vgId: u32, uids }, { since: 37 }),
   /** Registers tables that their vnodes already have. */
   putTables: variant(40, { db: string, rows: bytes }),
   /** Like `putTables`, but the tables stay invisible in `stage` until `publishTables`. `db` may not exist yet. */
-  stageTables: variant(163, { db: string, stage: f64, rows: bytes }, { since: Level.stagedTables }),
+  stageTables: variant(163, { db: string, stage: f64, rows: bytes }, { since: 40 }),
   /** Adds the tables of a stage to a database. */
-  publishTables: variant(164, { db: string, stage: f64 }, { since: Level.stagedTables }),
+  publishTables: variant(164, { db: string, stage: f64 }, { since: 40 }),
 };

@@ -12,7 +12,6 @@ import {
   variant,
   type TypeOf,
 } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 import { uids } from '../values.ts';
 
 /**
@@ -34,7 +33,7 @@ const dropped = struct({
   /** The batch of records that recreates it. */
   records: bytes,
   /** The change of the `drop tables` that has dropped it. */
-  undoId: since(Level.batchedDrops, f64),
+  undoId: since(39, f64),
 });
 export type Dropped = TypeOf<typeof dropped>;
 
@@ -46,23 +45,23 @@ export const dropRecords = {
   softDropChildren: variant(
     154,
     { db: string, names: list(string), droppedAt: f64, undoId: optional(f64) },
-    { since: Level.batchedDrops },
+    { since: 39 },
   ),
   /**
    * Stages some children of a dropped supertable under their new names, ahead of its undrop under
    * another name. Clients see no change.
    */
-  stageUndrop: variant(165, { db: string, id: f64, name: string }, { since: Level.stagedUndrops }),
+  stageUndrop: variant(165, { db: string, id: f64, name: string }, { since: 40 }),
   /** Restores a dropped object under `name`. */
   undrop: variant(37, { db: string, id: f64, name: string }),
   /** Makes drops permanent. */
   purge: variant(38, { db: string, ids: uids }),
-  /** In checkpoints and, below `Level.carrierRecords`, when a dropped database has been moved. */
+  /** In checkpoints and, below level 40, when a dropped database has been moved. */
   putDropped: variant(39, { db: string, dropped }),
   /** Opens the dropped database `id` under a hidden name, so that its vnodes can be moved. */
-  openCarrier: variant(161, { id: f64 }, { since: Level.carrierRecords }),
+  openCarrier: variant(161, { id: f64 }, { since: 40 }),
   /** Closes it again. The dropped database keeps the new placement. */
-  closeCarrier: variant(162, { id: f64 }, { since: Level.carrierRecords }),
+  closeCarrier: variant(162, { id: f64 }, { since: 40 }),
   /** From now on the vgroup is hidden while it has no table, and a drop does not close it. */
-  hideVgroup: variant(58, { db: string, vgId: u32 }, { since: Level.hiddenVgroups }),
+  hideVgroup: variant(58, { db: string, vgId: u32 }, { since: 36 }),
 };

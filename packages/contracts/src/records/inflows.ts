@@ -12,7 +12,6 @@ import {
   variant,
   type TypeOf,
 } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 import { name } from '../values.ts';
 
 /** Tables that pipes have brought to a database. */
@@ -74,12 +73,12 @@ const inflow = struct({
   savedAt: f64,
   ...inflowContent,
   /** Why the sender was degraded at `savedAt`. */
-  problem: since(Level.inflows, string),
+  problem: since(37, string),
   /** The sender's lag at `savedAt`, if it reports one. */
-  lagMs: since(Level.inflows, f64),
-  contact: since(Level.inflows, contact),
+  lagMs: since(37, f64),
+  contact: since(37, contact),
   /** It holds for all inflows of the same sender's database. */
-  isPaused: since(Level.inflows, bool),
+  isPaused: since(37, bool),
 });
 export type Inflow = TypeOf<typeof inflow>;
 
@@ -87,13 +86,12 @@ export type Inflow = TypeOf<typeof inflow>;
 export function restoredInflow(stored: Inflow, level: number): Inflow {
   const { savedAt, origins, isPaused } = stored;
   // Below its level a pause is refused, which is better than losing it.
-  const kept =
-    level >= Level.inflows ? stored : { savedAt, origins, ...(isPaused && { isPaused }) };
+  const kept = level >= 37 ? stored : { savedAt, origins, ...(isPaused && { isPaused }) };
   return { ...kept, run: 0, progress: new Uint8Array(0) };
 }
 
 /** The inflow variants of `sdbRecord`. */
 export const inflowRecords = {
-  putInflow: variant(72, { db: string, key: string, inflow }, { since: Level.pipes }),
-  dropInflow: variant(121, { db: string, key: string }, { since: Level.inflows }),
+  putInflow: variant(72, { db: string, key: string, inflow }, { since: 36 }),
+  dropInflow: variant(121, { db: string, key: string }, { since: 37 }),
 };

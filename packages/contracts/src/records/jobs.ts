@@ -1,6 +1,5 @@
 /** Records of backups and restores. */
 import { f64, oneOf, string, struct, u32, variant, type TypeOf } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 
 /** A job that the next mnode leader runs again if it is unfinished. */
 const job = struct({
@@ -21,6 +20,6 @@ export type StoredJob = TypeOf<typeof job>;
 /** The variants of `sdbRecord` for backups and restores. */
 export const jobRecords = {
   /** Gives a restored database the id of the one that was backed up. */
-  setDbId: variant(59, { db: string, id: string }, { since: Level.restoredIds }),
-  putJob: variant(60, { job }, { since: Level.storedJobs }),
+  setDbId: variant(59, { db: string, id: string }, { since: 36 }),
+  putJob: variant(60, { job }, { since: 36 }),
 };

@@ -12,7 +12,6 @@ import {
   variant,
   type TypeOf,
 } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 import { schema } from '../values.ts';
 
 /** What is removed of some tables. */
@@ -23,7 +22,7 @@ export const removedPart = union({
   /** The tables, and their supertable if it is then empty. */
   supertable: variant(2, {}),
   /** Nothing: the tables have expired, and their copies become the target's own. */
-  expired: variant(3, {}, { since: Level.pipeIds }),
+  expired: variant(3, {}, { since: 37 }),
 });
 export type RemovedPart = TypeOf<typeof removedPart>;
 
@@ -49,7 +48,7 @@ export const removal = struct({
   /** While the delete is running, the time at which it is taken to have ended; otherwise 0. */
   notBefore: f64,
   /** The uids of the schema and of `tables`; `UNDROPPED` for one that is back under another name. */
-  uids: since(Level.pipeIds, struct({ schema: f64, tables: list(f64) })),
+  uids: since(37, struct({ schema: f64, tables: list(f64) })),
 });
 export type Removal = TypeOf<typeof removal>;
 
@@ -81,11 +80,11 @@ export const NO_PIPE_NOTES: PipeNotes = {
   restoredTo: 0,
 };
 
-const level = { since: Level.pipes };
+const level = { since: 36 };
 
 /** The pipe variants of `sdbRecord`. */
 export const pipeRecords = {
   putRemoval: variant(73, { db: string, removal }, level),
   dropRemovals: variant(74, { db: string, ids: list(string) }, level),
-  putPipeNotes: variant(127, { db: string, uid: f64, notes: pipeNotes }, { since: Level.pipeIds }),
+  putPipeNotes: variant(127, { db: string, uid: f64, notes: pipeNotes }, { since: 37 }),
 };

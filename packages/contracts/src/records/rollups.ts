@@ -10,7 +10,6 @@ import {
   variant,
   type TypeOf,
 } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 
 /** A function of one column of the source, or of `NO_SOURCE_COLUMN`. */
 const call = struct({
@@ -20,7 +19,7 @@ const call = struct({
    * Windows that begin before this stored time have no state for this function, because their rows
    * were gone when the function was added.
    */
-  from: since(Level.rollupCoverage, f64),
+  from: since(38, f64),
 });
 export type RollupCall = TypeOf<typeof call>;
 
@@ -39,17 +38,17 @@ const rollup = struct({
   /** The stored time before which the source lacks rows whose states were restored from a dump. */
   sourceFrom: optional(f64),
   /** It has no states of the rows before this stored time, which were gone when it was created. */
-  statesFrom: since(Level.rollupCoverage, f64),
+  statesFrom: since(38, f64),
   /**
    * Set for a recursive rollup whose bases were ordered, at its creation, to compute all windows
    * that it needs, including those older than their own `keep`.
    */
-  hasWholeBase: since(Level.rollupCoverage, bool),
+  hasWholeBase: since(38, bool),
 });
 export type StoredRollup = TypeOf<typeof rollup>;
 
 /** The rollup variants of `sdbRecord`. */
 export const rollupRecords = {
   /** Follows the `putStream` of a rollup. */
-  setRollup: variant(113, { db: string, uid: f64, rollup }, { since: Level.rollups }),
+  setRollup: variant(113, { db: string, uid: f64, rollup }, { since: 37 }),
 };

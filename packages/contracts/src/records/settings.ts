@@ -1,6 +1,5 @@
 /** The cluster's settings. Values are text, in the units of taos.cfg. */
 import { f64, list, oneOf, string, struct, u32, variant, type TypeOf } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 
 const setting = struct({
   name: string,
@@ -21,5 +20,5 @@ export type StoredSettings = TypeOf<typeof settings>;
 
 /** One record replaces all settings. */
 export const settingsRecords = {
-  putSettings: variant(78, { settings }, { since: Level.clusterSettings }),
+  putSettings: variant(78, { settings }, { since: 37 }),
 };

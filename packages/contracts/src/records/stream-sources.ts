@@ -11,7 +11,6 @@ import {
   variant,
   type TypeOf,
 } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 import { tagValue } from '../values.ts';
 
 /** The `table` of a loss that concerns the whole source. */
@@ -36,11 +35,11 @@ export const sourceLoss = struct({
   /** If set, the loss ends when the range has this many rows again. */
   rows: optional(f64),
   /** If set, the loss ends when this change is undone. */
-  undoId: since(Level.undoneLosses, f64),
+  undoId: since(39, f64),
   /** Encloses the uids of their child tables, if those are known. */
-  uids: since(Level.partitionLosses, struct({ from: f64, to: f64 })),
+  uids: since(39, struct({ from: f64, to: f64 })),
   /** The tags that have decided their partition, if those are known. */
-  tags: since(Level.partitionLosses, tagsById),
+  tags: since(39, tagsById),
 });
 export type SourceLoss = TypeOf<typeof sourceLoss>;
 
@@ -76,20 +75,20 @@ export const streamSource = struct({
        * Set if the end of a loss has caused it. Unlike `recalculate`, it has not removed its range
        * from the other losses.
        */
-      isAutomatic: since(Level.undoneLosses, bool),
+      isAutomatic: since(39, bool),
       /**
        * The former names of tables that were undropped under new ones. The results under such a
        * name, which another table may have continued, must stop counting their rows.
        */
-      formerNames: since(Level.resultOwners, list(string)),
+      formerNames: since(39, list(string)),
       /** The child tables that are back, each from its first to its last row when it was dropped. */
-      returned: since(Level.returnedTables, list(struct({ table: string, from: f64, to: f64 }))),
+      returned: since(40, list(struct({ table: string, from: f64, to: f64 }))),
     }),
   ),
   /** Encloses the starts of the windows that have skipped a change because of a loss. */
-  skipped: since(Level.undoneLosses, struct({ from: f64, to: f64 })),
+  skipped: since(39, struct({ from: f64, to: f64 })),
   /** Rows that a new tag value has taken out of a partition, whose results may still include them. */
-  moves: since(Level.partitionLosses, list(sourceLoss)),
+  moves: since(39, list(sourceLoss)),
 });
 export type StreamSource = TypeOf<typeof streamSource>;
 
@@ -111,20 +110,12 @@ export const RESULT_OWNERS_MAX = 4096;
 export const resultOwners = list(struct({ uid: f64, child: string }));
 export type ResultOwner = TypeOf<typeof resultOwners>[number];
 
-const options = { since: Level.streamSources };
+const options = { since: 37 };
 
 /** The variants of `sdbRecord` about a query's source. */
 export const streamSourceRecords = {
   setStreamSource: variant(109, { ...streamKey, source: streamSource }, options),
   addSourceLosses: variant(110, { ...streamKey, losses: list(sourceLoss) }, options),
-  addSourceMoves: variant(
-    170,
-    { ...streamKey, moves: list(sourceLoss) },
-    { since: Level.partitionLosses },
-  ),
-  putResultOwners: variant(
-    171,
-    { ...streamKey, owners: resultOwners },
-    { since: Level.resultOwners },
-  ),
+  addSourceMoves: variant(170, { ...streamKey, moves: list(sourceLoss) }, { since: 39 }),
+  putResultOwners: variant(171, { ...streamKey, owners: resultOwners }, { since: 39 }),
 };

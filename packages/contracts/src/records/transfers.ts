@@ -11,7 +11,6 @@ import {
   variant,
   type ObjectOf,
 } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 import { sqlDialect } from '../values.ts';
 
 const sourceFields = {
@@ -31,7 +30,7 @@ const sourceFields = {
   formerFilters: list(string),
   /** The last order about its rejected messages. `id` is the revision that gave it. */
   order: optional(struct({ id: f64, action: oneOf('replay', 'discard') })),
-  /** Defined below `Level.sourceSessions`: what it stored then goes on to the same tables and columns. */
+  /** Defined below level 37: what it stored then goes on to the same tables and columns. */
   hasOldMapping: bool,
 };
 /** What a source has besides its statement. */
@@ -54,22 +53,14 @@ export const transferFields = {
   sql: string,
   isPaused: bool,
   /** Read it with `sourceStateOf`. */
-  source: since(Level.sourceSessions, struct(sourceFields)),
+  source: since(37, struct(sourceFields)),
 };
 export type TransferState = ObjectOf<typeof transferFields>;
 
 /** The transfer variants of `sdbRecord`. */
 export const transferRecords = {
-  putTransfer: variant(
-    70,
-    { db: string, transfer: struct(transferFields) },
-    { since: Level.transfers },
-  ),
-  dropTransfer: variant(71, { db: string, uid: f64 }, { since: Level.transfers }),
-  putDroppedSource: variant(
-    114,
-    { transfer: struct(transferFields) },
-    { since: Level.sourceSessions },
-  ),
-  forgetDroppedSource: variant(115, { uid: f64 }, { since: Level.sourceSessions }),
+  putTransfer: variant(70, { db: string, transfer: struct(transferFields) }, { since: 36 }),
+  dropTransfer: variant(71, { db: string, uid: f64 }, { since: 36 }),
+  putDroppedSource: variant(114, { transfer: struct(transferFields) }, { since: 37 }),
+  forgetDroppedSource: variant(115, { uid: f64 }, { since: 37 }),
 };

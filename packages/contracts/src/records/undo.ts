@@ -39,7 +39,7 @@ const effect = union({
    * The dropped tables carry the change's id. `matches` counts them, and `purged` those that have
    * been purged since.
    */
-  tables: variant(3, { matches: f64, purged: f64 }, { since: Level.batchedDrops }),
+  tables: variant(3, { matches: f64, purged: f64 }, { since: 39 }),
 });
 
 /** See `effect`. */
@@ -87,12 +87,12 @@ export const undoable = struct({
   madeAt: f64,
   ...undoableFields,
   /** Only for the vgroups that an undo has read to their end. */
-  remainders: since(Level.undoProgress, list(undoRemainder)),
+  remainders: since(39, list(undoRemainder)),
   /**
    * Set if the change covers further tables or supertables, which it does not list. `table` is then
    * only the first.
    */
-  isShared: since(Level.sharedChanges, bool),
+  isShared: since(40, bool),
   /** Set once an undo has begun to merge successors. Only its latest `attempt` may go on. */
   merge: since(Level.exactMerges, struct({ attempt: f64, ranges: list(copyRange) })),
 });
@@ -112,8 +112,8 @@ export type Unlisted = TypeOf<typeof unlisted>;
 /** The undo variants of `sdbRecord`. */
 export const undoRecords = {
   /** Adds a statement, or replaces the one with its id. */
-  putUndoable: variant(130, { db: string, undoable }, { since: Level.undo }),
-  dropUndoables: variant(131, { db: string, ids: uids }, { since: Level.undo }),
+  putUndoable: variant(130, { db: string, undoable }, { since: 38 }),
+  dropUndoables: variant(131, { db: string, ids: uids }, { since: 38 }),
   /** Replaces the user's earlier one. */
-  putUnlisted: variant(190, { user: string, unlisted }, { since: Level.unlistedStatements }),
+  putUnlisted: variant(190, { user: string, unlisted }, { since: 40 }),
 };

@@ -27,7 +27,6 @@ import {
   type Grant,
   type TdengineDialect,
 } from '@tdnode/common';
-import { Level } from '../levels.ts';
 import { privilege, sqlDialect } from '../values.ts';
 import { inflowScope } from './inflows.ts';
 
@@ -42,7 +41,7 @@ const token = struct({
   /** Ms since 1970, or 0 for never. */
   expires: f64,
   /** If set, the token is no login, and serves only pipes that write there. */
-  inflow: since(Level.inflows, inflowScope),
+  inflow: since(37, inflowScope),
 });
 export type TokenState = TypeOf<typeof token>;
 
@@ -100,13 +99,13 @@ const user = struct({
   hash: copiedBytes,
   created: f64,
   /** The same password for SCRAM. Omitted if it was set below this level, or by a bare hash. */
-  verifier: since(Level.scram, copiedBytes),
+  verifier: since(36, copiedBytes),
   /** Omitted for the default, a warning. */
-  missingHistory: since(Level.missingHistory, oneOf('error')),
+  missingHistory: since(38, oneOf('error')),
   /** Set by `enable 0`: neither the password nor a token logs in. */
-  isDisabled: since(Level.recordedDialect, bool),
+  isDisabled: since(38, bool),
   /** The user creates no table while this many of its own exist. Omitted for no limit. */
-  maxTables: since(Level.userUsage, f64),
+  maxTables: since(39, f64),
   /** Omitted if nothing was granted or revoked, in which case `privilege` applies. */
   grants: transient<readonly Grant[]>(),
   /** Omitted if there are none. A user who has some also has `grants`. */
@@ -124,7 +123,7 @@ const dialectOrDefault: Shape<TdengineDialect | undefined> = {
     (dialect: TdengineDialect | undefined) => dialect ?? 0,
     (value) => (isTdengineDialect(value) ? value : undefined),
   ),
-  levels: [Level.recordedDialect],
+  levels: [38],
   levelOf: (dialect) => sqlDialect.levelOf(dialect ?? 2),
 };
 
@@ -135,13 +134,9 @@ export const userRecords = {
   /** Replaces all grants of a user. If undefined, the privilege applies. */
   setGrants: variant(28, { user: string, grants: maybe(list(grant)) }),
   /** Removes `revoked` from the grants that dropped databases keep for `undrop`. Its `db` may be all. */
-  revokeDropped: variant(57, { user: string, revoked: grant }, { since: Level.revokeDropped }),
+  revokeDropped: variant(57, { user: string, revoked: grant }, { since: 36 }),
   /** Replaces all grants of a user on tables. */
-  setTableGrants: variant(
-    132,
-    { user: string, grants: list(tableGrant) },
-    { since: Level.tableGrants },
-  ),
+  setTableGrants: variant(132, { user: string, grants: list(tableGrant) }, { since: 38 }),
   /** Replaces all tokens of a user. */
   setTokens: variant(29, { user: string, tokens: list(token) }),
   /** Undefined resets it to the server's dialect. */

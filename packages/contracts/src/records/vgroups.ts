@@ -14,7 +14,6 @@ import {
 } from '@tdnode/codec';
 import { dnodeOf, incarnationOf, replicaIdOf } from '@tdnode/common';
 import { changePayload } from '../changes.ts';
-import { Level } from '../levels.ts';
 import { u32Array, uids } from '../values.ts';
 
 /**
@@ -63,14 +62,14 @@ const marks = struct({
   parent: u32,
   parentVersion: f64,
   /**
-   * Below `Level.spreading`, `balance database` sets it to `nextDnodeId`. Any value but 0 has the
+   * Below level 38, `balance database` sets it to `nextDnodeId`. Any value but 0 has the
    * effect of `markSpread`.
    */
   pinnedAt: u32,
   /** The lost vgroup that it was restored in place of. */
-  replaces: since(Level.vgroupRestores, u32),
+  replaces: since(37, u32),
   /** When the grace period of a split's moved tables began, by the mnode leader's wall clock. */
-  grace: since(Level.splitTimes, struct({ split: u32, startedAt: f64 })),
+  grace: since(39, struct({ split: u32, startedAt: f64 })),
 });
 export type VgroupMarks = TypeOf<typeof marks>;
 
@@ -107,13 +106,13 @@ export const vgroupRecords = {
    */
   setTagValues: variant(
     150,
-    { vgId: u32, isInherited: bool, hashes: u32Array, coversFrom: since(Level.tagHistories, f64) },
-    { since: Level.tagDirectory },
+    { vgId: u32, isInherited: bool, hashes: u32Array, coversFrom: since(40, f64) },
+    { since: 39 },
   ),
   /** The vgroup may have any tag value, until its values have been read again. */
-  forgetTagValues: variant(155, { vgId: u32 }, { since: Level.tagHistories }),
+  forgetTagValues: variant(155, { vgId: u32 }, { since: 40 }),
   /** Adds the hashes of tag values that its tables are about to get. */
-  assignTagValues: variant(151, { vgId: u32, hashes: u32Array }, { since: Level.tagDirectory }),
+  assignTagValues: variant(151, { vgId: u32, hashes: u32Array }, { since: 39 }),
   /** Appends a payload to the queue. */
   queueChange: variant(43, { ...vgroup, payload: changePayload }),
 };

@@ -1,6 +1,5 @@
 /** Records about views. */
 import { bool, f64, since, string, struct, variant, type TypeOf } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 import { sqlDialect } from '../values.ts';
 
 /** The most views of one database. */
@@ -19,11 +18,11 @@ export const viewDefinition = struct({
   /** The whole `create` statement. */
   sql: string,
   /** Its statement has `sql security invoker`: a grant on it lends no rights. Otherwise omitted. */
-  isInvoker: since(Level.invokerViews, bool),
+  isInvoker: since(39, bool),
 });
 export type ViewDefinition = TypeOf<typeof viewDefinition>;
 
-const options = { since: Level.views };
+const options = { since: 36 };
 
 /** The view variants of `sdbRecord`. */
 export const viewRecords = {

@@ -29,7 +29,6 @@ import {
 import { GRANTS_MAX, type Grant, type MissingHistory } from '@tdnode/common';
 import { call, service } from '../call.ts';
 import { condition } from '../fragment/condition.ts';
-import { Level } from '../levels.ts';
 import {
   CHANGE_WAIT_MS,
   MAX_CHANGES_KEPT,
@@ -71,11 +70,11 @@ const session = struct({
   /** The dialect that the statement was written for. */
   dialect: sessionDialect,
   /** The statement extends a schema for a schemaless write, for which the right `insert` suffices. */
-  isSchemaless: since(Level.tableGrants, bool),
+  isSchemaless: since(38, bool),
   /** The server has made the statement for a write or a pipe, so `schema_lock` applies. */
-  isAutomatic: advisory(Level.schemaLocks, bool),
+  isAutomatic: advisory(39, bool),
   /** A continuous query has made the statement for its result table, so it is no user's change. */
-  isForResults: advisory(Level.schemaLocks, bool),
+  isForResults: advisory(39, bool),
 });
 export type Session = TypeOf<typeof session> & {
   /** It runs or restores a stored statement. Only the planner needs this, so it is not sent. */
@@ -85,7 +84,7 @@ export type Session = TypeOf<typeof session> & {
 };
 
 /** What the user should know about a statement that has succeeded. */
-const warning = advisory(Level.statementWarnings, text(4096));
+const warning = advisory(38, text(4096));
 
 const adminResult = union({
   /**
@@ -118,11 +117,11 @@ const dbMeta = struct({
   options: dbOptions,
   vgroups: list(vgroupMeta, MAX_VGROUPS),
   /** The vgroups whose tables are all dropped. Only the change feed reads them. */
-  hidden: advisory(Level.hiddenVgroups, list(vgroupMeta, MAX_VGROUPS)),
+  hidden: advisory(36, list(vgroupMeta, MAX_VGROUPS)),
   /** Ms since 1970. Tells it from an earlier database of its name. */
-  created: advisory(Level.pipes, f64),
+  created: advisory(36, f64),
   /** Omitted if there are none. */
-  rollups: advisory(Level.rollups, list(rollupMeta, MAX_ROLLUPS)),
+  rollups: advisory(37, list(rollupMeta, MAX_ROLLUPS)),
 });
 export type DbMeta = TypeOf<typeof dbMeta>;
 
@@ -141,11 +140,11 @@ export const tableMetaShape = struct({
   /** Shared between the child tables of a supertable. */
   schema,
   /** The `keep` of the supertable, if that is shorter than the database's. */
-  keepDays: advisory(Level.expiredWrites, count),
+  keepDays: advisory(38, count),
   /** In a lookup for a `TableUser` who may use only some child tables: the condition on their tags. */
-  permitted: since(Level.tableGrants, condition),
+  permitted: since(38, condition),
   /** Set for a supertable with `schema_lock 1`. */
-  isLocked: advisory(Level.schemaLocks, bool),
+  isLocked: advisory(39, bool),
 });
 export type TableMeta = TypeOf<typeof tableMetaShape>;
 
@@ -166,7 +165,7 @@ const lookedUp = struct({
   /** The views among the names. Omitted if there are none. */
   views: optional(list(viewDefinition, MAX_VIEWS)),
   /** In a lookup for a `TableUser`: for each view, the logins with whose rights its tables are read. */
-  viewReaders: since(Level.tableGrants, list(list(name, MAX_VIEWS), MAX_VIEWS)),
+  viewReaders: since(38, list(list(name, MAX_VIEWS), MAX_VIEWS)),
 });
 export type LookedUp = TypeOf<typeof lookedUp>;
 
@@ -175,7 +174,7 @@ const grants = list(
     db: name,
     read: bool,
     write: bool,
-    insert: advisory(Level.tableGrants, bool),
+    insert: advisory(38, bool),
   }),
   GRANTS_MAX,
 );
@@ -188,11 +187,11 @@ const userMeta = struct({
   /** The default dialect of the user's requests. If omitted, the server's. */
   dialect: optional(sqlDialect),
   /** Omitted for the default, a warning. */
-  missingHistory: advisory(Level.missingHistory, oneOf('error')),
+  missingHistory: advisory(38, oneOf('error')),
   /** The databases in which the user has rights on single tables. Omitted if there are none. */
-  tableGrants: advisory(Level.tableGrants, grants),
+  tableGrants: advisory(38, grants),
   /** With `tableGrants`, a digest that changes with any of the user's rights. */
-  rightsId: advisory(Level.tableGrants, text(64)),
+  rightsId: advisory(38, text(64)),
   /** Omitted if nothing was granted or revoked, in which case `privilege` applies. */
   grants: trailing(grants),
 });
@@ -309,11 +308,11 @@ const seriesTable = union({
   view: variant(2, {}),
   otherTable: variant(3, {}),
   /** The user's grants do not cover it. */
-  forbidden: variant(4, {}, { since: Level.tableGrants }),
+  forbidden: variant(4, {}, { since: 38 }),
   /** The user has reached its `max_tables`. */
-  overUserLimit: variant(5, { maxTables: count }, { since: Level.userUsage }),
+  overUserLimit: variant(5, { maxTables: count }, { since: 39 }),
   /** A dnode has no memory for it. */
-  overMemory: variant(6, { reason: text(1024) }, { since: Level.tableMemory }),
+  overMemory: variant(6, { reason: text(1024) }, { since: 40 }),
 });
 export type SeriesTable = TypeOf<typeof seriesTable>;
 
@@ -350,13 +349,13 @@ export const catalogCalls = service('mnode', {
     isIdempotent: true,
   }),
   scramChallenge: call({
-    since: Level.scram,
+    since: 36,
     request: struct({ user: name }),
     response: scramChallenge,
     isIdempotent: true,
   }),
   authenticateScram: call({
-    since: Level.scram,
+    since: 36,
     request: struct({ proof: scramProof, address: text(64) }),
     response: scramLogin,
     isIdempotent: true,
@@ -375,11 +374,11 @@ export const catalogCalls = service('mnode', {
   }),
   /** `database` and then `tables` with views, in one round trip. */
   lookUp: call({
-    since: Level.lookUp,
+    since: 36,
     request: struct({
       db: soughtName,
       names: list(soughtName, MAX_NAMES),
-      user: since(Level.tableGrants, tableUser),
+      user: since(38, tableUser),
     }),
     response: maybe(lookedUp),
     isIdempotent: true,
@@ -399,7 +398,7 @@ export const catalogCalls = service('mnode', {
     deadlineMs: 120_000,
   }),
   ensureSeries: call({
-    since: Level.seriesByTags,
+    since: 37,
     request: struct({ ...seriesRequest, place }),
     response: struct({ value: list(seriesTable, MAX_NAMES), news: catalogUpdate }),
     isIdempotent: true,
@@ -408,7 +407,7 @@ export const catalogCalls = service('mnode', {
   }),
   /** Responds at once with the changes of both lists, and perhaps a read lease. */
   confirm: call({
-    since: Level.readLeases,
+    since: 39,
     request: struct({ place, readPlace: place, dnodeId: count }),
     response: struct({ value: confirmation, news: catalogUpdate }),
     isIdempotent: true,
@@ -418,11 +417,11 @@ export const catalogCalls = service('mnode', {
    * Responds as soon as there is a change after the position, or with none after CHANGE_WAIT_MS.
    */
   changes: call({
-    request: struct({ ...position, dnodeId: advisory(Level.cacheLeases, count) }),
+    request: struct({ ...position, dnodeId: advisory(38, count) }),
     response: struct({
       ...update,
       /** How long the caller may use its caches, counted from the sending of its request. */
-      leaseMs: advisory(Level.cacheLeases, f64),
+      leaseMs: advisory(38, f64),
     }),
     isIdempotent: true,
     lane: 'control',
@@ -434,7 +433,7 @@ export const catalogCalls = service('mnode', {
 export const cacheCalls = service('dnode', {
   /** Responds once all its threads have applied the changes and given up their read leases. */
   invalidate: call({
-    since: Level.renames,
+    since: 37,
     request: list(catalogChange, MAX_CHANGES_KEPT),
     response: nothing,
     isIdempotent: true,

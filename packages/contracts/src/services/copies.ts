@@ -14,7 +14,6 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import { service } from '../call.ts';
-import { Level } from '../levels.ts';
 import { copiesChange, copy, copyOwner } from '../records/copies.ts';
 import { tableMetaShape } from './catalog.ts';
 import { pipeCall, sourceTable, tableCursor } from './pipes.ts';
@@ -72,17 +71,17 @@ export type CopyListing = TypeOf<typeof listing>;
 
 /** A part of `feedCalls`. */
 export const copyCalls = service('feed', {
-  matchCopies: pipeCall(matchRequest, matches, Level.pipeIds),
+  matchCopies: pipeCall(matchRequest, matches, 37),
   /** What a supertable is a copy of for its other owners. */
-  otherCopies: pipeCall(struct({ ...owned, uid: f64 }), list(copy), Level.pipeIds),
+  otherCopies: pipeCall(struct({ ...owned, uid: f64 }), list(copy), 37),
   /** The next tables that are the owner's copies, or could become so; of all schemas, or of the named one. */
   listCopies: pipeCall(
     struct({ ...owned, schema: maybe(string), after: tableCursor }),
     listing,
-    Level.pipeIds,
+    37,
   ),
-  putCopies: pipeCall(struct(copiesChange), nothing, Level.pipeIds),
+  putCopies: pipeCall(struct(copiesChange), nothing, 37),
   /** From now on the copies match by name, because the source may use its ids again. */
-  forgetSourceIds: pipeCall(struct(owned), nothing, Level.pipeIds),
-  undropCopy: pipeCall(struct({ db: string, uid: f64, name: string }), nothing, Level.pipeIds),
+  forgetSourceIds: pipeCall(struct(owned), nothing, 37),
+  undropCopy: pipeCall(struct({ db: string, uid: f64, name: string }), nothing, 37),
 });

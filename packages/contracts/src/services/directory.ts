@@ -1,7 +1,6 @@
 /** The calls that tell a select where tables and tag values are (docs/internals/protocols/catalog.md). */
 import { count, f64, list, maybe, nothing, string, struct, u32, type TypeOf } from '@tdnode/codec';
 import { call, service } from '../call.ts';
-import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import type { Service } from '../service.ts';
 import { name, u32Array, vgId } from '../values.ts';
@@ -46,21 +45,21 @@ const listedTable = struct({
 });
 export type ListedTable = TypeOf<typeof listedTable>;
 
-const directoryCall = { since: Level.tagDirectory, isIdempotent: true };
+const directoryCall = { since: 39, isIdempotent: true };
 
 /** Served by the mnode leader. The caller checks the user's rights. */
 export const directoryCalls = service('directory', {
   /** The child tables of this supertable that were created around the named one. */
   neighbours: call({
     ...directoryCall,
-    since: Level.readLeases,
+    since: 39,
     request: struct({ db: name, name, schemaUid: f64 }),
     response: list(struct({ name, uid: f64, vgId })),
   }),
   /** The first tables in the order of their uids. If there may be more, `next` is the next `afterUid`. */
   listTables: call({
     ...directoryCall,
-    since: Level.tablePages,
+    since: 40,
     maxBytes: MAX_LARGE_BYTES,
     request: tableQuery,
     response: struct({ tables: list(listedTable), next: maybe(f64) }),
@@ -79,7 +78,7 @@ export const directoryCalls = service('directory', {
    */
   checkTags: call({
     ...directoryCall,
-    since: Level.tagHistories,
+    since: 40,
     request: struct({ vgId }),
     response: maybe(struct({ table: string, tag: string })),
   }),

@@ -1,6 +1,5 @@
 /** What a dnode reports of its disks' accounts. See docs/internals/disk-space.md. */
 import { advisory, count, f64, list, oneOf, optional, struct, type TypeOf } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 
 /** A vnode reports at most this many holdings of a kind. If it has more, it merges neighbours. */
 export const HOLDINGS_PER_KIND = 256;
@@ -40,7 +39,7 @@ export const vnodeSpace = struct({
   /** Sent only in a shortage, once the figures are current. */
   holdings: optional(list(holding, HOLDING_KINDS.length * HOLDINGS_PER_KIND)),
   /** What counts towards its database's `max_size`. */
-  sizeBytes: advisory(Level.sizeLimits, count),
+  sizeBytes: advisory(40, count),
 });
 export type VnodeSpace = TypeOf<typeof vnodeSpace>;
 
@@ -86,7 +85,7 @@ export const accountReport = struct({
   /** The vnodes in vnode_bak/, which are part of `use.dropped`. */
   closed: list(struct({ vgId: count, bytes: count }), MAX_CLOSED_VNODES),
   /** What `minimalDataDirGB` asks of this disk. */
-  minimalFreeBytes: advisory(Level.diskMinimums, count),
+  minimalFreeBytes: advisory(40, count),
 });
 export type AccountReport = TypeOf<typeof accountReport>;
 

@@ -4,7 +4,6 @@
  */
 import { count, maybe, nothing, struct, union, variant, type TypeOf } from '@tdnode/codec';
 import { call, service } from '../call.ts';
-import { Level } from '../levels.ts';
 import type { Service } from '../service.ts';
 import { vgId } from '../values.ts';
 import { vnodeConfig } from './vnode-config.ts';
@@ -55,7 +54,7 @@ export const commandCalls = service('dnode', {
    */
   retireVnode: call({
     ...options,
-    since: Level.runningReads,
+    since: 38,
     request: struct({ vgId }),
     response: count,
   }),

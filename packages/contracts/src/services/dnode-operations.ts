@@ -15,7 +15,6 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import { call, service } from '../call.ts';
-import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import type { Service } from '../service.ts';
 import { name } from '../values.ts';
@@ -53,7 +52,7 @@ const query = struct({
   /** Its first 512 characters. */
   sql: text(2_048),
   /** The id of its accounts. */
-  account: advisory(Level.accounts, count),
+  account: advisory(36, count),
 });
 export type ListedQuery = TypeOf<typeof query>;
 
@@ -62,7 +61,7 @@ const usage = struct({
   id: count,
   memoryBytes: f64,
   cpuMs: f64,
-  waitsFor: advisory(Level.admission, text(16)),
+  waitsFor: advisory(37, text(16)),
 });
 
 /** The writes of a user and its tokens through one thread, since that started. */
@@ -80,8 +79,8 @@ export type UserWrites = TypeOf<typeof userWrites>;
 const work = struct({
   connections: list(connection, MAX_LISTED),
   queries: list(query, MAX_LISTED),
-  accounts: advisory(Level.accounts, list(usage, MAX_LISTED)),
-  writes: advisory(Level.userUsage, list(userWrites)),
+  accounts: advisory(36, list(usage, MAX_LISTED)),
+  writes: advisory(39, list(userWrites)),
 });
 export type DnodeWork = TypeOf<typeof work>;
 

@@ -1,6 +1,5 @@
 /** The changes in a vgroup's feed other than written rows. See docs/internals/protocols/feed.md. */
 import { bool, count, f64, string, union, variant, type TypeOf } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 
 const table = {
   /** The offset of the record that made the change. */
@@ -31,10 +30,10 @@ export const feedEvent = union({
   purged: variant(6, table),
   /** The vgroup began with the tables of a backup, whose rows are in no record. */
   restored: variant(7, { offset: f64 }),
-  renamed: variant(8, table, { since: Level.pipeIds }),
+  renamed: variant(8, table, { since: 37 }),
   /** For `withIds`: the response lacks rows of this table, which has been purged since. */
-  unreadable: variant(9, table, { since: Level.pipeIds }),
+  unreadable: variant(9, table, { since: 37 }),
   /** The drop of a column or tag was undone. Its values are in no record. */
-  columnReturned: variant(10, table, { since: Level.returnedColumns }),
+  columnReturned: variant(10, table, { since: 39 }),
 });
 export type FeedEvent = TypeOf<typeof feedEvent>;

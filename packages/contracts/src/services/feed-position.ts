@@ -1,6 +1,5 @@
 /** A reader's position in the change feed of a vgroup. See docs/internals/protocols/feed.md. */
 import { advisory, f64, list, since, struct, tuple, u32, type TypeOf } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 
 /** The maximum number of entries in `FeedHistory.skipped`. It bounds the length of a resume token. */
 export const SKIPPED_MAX = 8;
@@ -31,15 +30,11 @@ export interface FeedPosition {
 type VgroupOffset = [vgId: number, offset: number, history?: FeedHistory | undefined];
 
 /** A reader's positions by vgroup, in a message. */
-export const feedOffsets = list(
-  tuple<VgroupOffset>(u32, f64, advisory(Level.feedHistories, feedHistory)),
-);
+export const feedOffsets = list(tuple<VgroupOffset>(u32, f64, advisory(36, feedHistory)));
 export type FeedOffsets = TypeOf<typeof feedOffsets>;
 
 /** Like `feedOffsets`, in an mnode record. */
-export const storedFeedOffsets = list(
-  tuple<VgroupOffset>(u32, f64, since(Level.feedHistories, feedHistory)),
-);
+export const storedFeedOffsets = list(tuple<VgroupOffset>(u32, f64, since(36, feedHistory)));
 
 /** Returns the positions by vgId. */
 export function positionsOf(offsets: FeedOffsets): Map<number, FeedPosition> {
@@ -55,5 +50,5 @@ export function offsetsOf(positions: Iterable<readonly [number, FeedPosition]>):
 
 /** Returns the offsets in the form that all dnodes of a cluster at this feature level can read. */
 export function offsetsAtLevel(offsets: FeedOffsets, level: number): FeedOffsets {
-  return level >= Level.feedHistories ? offsets : offsets.map(([vgId, offset]) => [vgId, offset]);
+  return level >= 36 ? offsets : offsets.map(([vgId, offset]) => [vgId, offset]);
 }

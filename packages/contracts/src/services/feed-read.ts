@@ -17,7 +17,6 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import { fragment, timeRange } from '../fragment/fragment.ts';
-import { Level } from '../levels.ts';
 import { resultColumns } from '../values.ts';
 import { feedEvent } from './feed-events.ts';
 import { feedHistory } from './feed-position.ts';
@@ -54,19 +53,19 @@ export const feedRead = {
   waitMs: f64,
   splits: list(split),
   /** What the response that led to `from` has issued. */
-  history: advisory(Level.feedHistories, feedHistory),
+  history: advisory(36, feedHistory),
   /** The offset of the vgroup's first record, if a restore made the vgroup. */
-  restoredAt: advisory(Level.feedHistories, f64),
+  restoredAt: advisory(36, f64),
   /** Whether the header lists the events; for `times`, the deletes and undrops. */
-  withEvents: advisory(Level.feedEvents, bool),
+  withEvents: advisory(36, bool),
   /** For `database`: leaves out the records that a pipe has copied from the database with this id. */
-  exceptFrom: advisory(Level.pipes, f64),
+  exceptFrom: advisory(36, f64),
   /** For `database`: only the rows of the supertable with this name. */
-  supertable: advisory(Level.pipes, string),
+  supertable: advisory(36, string),
   /** For `database`: the last column has each table's uid as text, and dropped tables are not skipped. */
-  withIds: advisory(Level.pipeIds, bool),
+  withIds: advisory(37, bool),
   /** For `times`: a new value of one of these tags is a retraction of all rows of its table. */
-  keyTagIds: advisory(Level.streamRetags, list(count)),
+  keyTagIds: advisory(39, list(count)),
 };
 
 export type TimeSpan = TypeOf<typeof timeRange>;
@@ -102,27 +101,27 @@ const frameContent = union({
     /** For `times`: older rows have expired. */
     keptFrom: optional(f64),
     /** For `times`: `keep` has removed no row from this time on. If omitted, `keptFrom` applies. */
-    removedBefore: advisory(Level.retentionCutoff, f64),
+    removedBefore: advisory(37, f64),
     /** For `times`: the database has `max_size`, which also removes rows after `keptFrom`. */
-    hasSizeLimit: advisory(Level.sizeLimits, bool),
+    hasSizeLimit: advisory(40, bool),
     /** To be sent with a read from `next`. */
-    history: advisory(Level.feedHistories, feedHistory),
-    cause: advisory(Level.feedHistories, missingCause),
+    history: advisory(36, feedHistory),
+    cause: advisory(36, missingCause),
     /**
      * For `withEvents`, those of the response's records, in order; they all precede the rows of
      * those records. For `times`, always the retractions, among them one for each table's erased rows.
      */
-    events: advisory(Level.feedEvents, list(feedEvent)),
+    events: advisory(36, list(feedEvent)),
   }),
   /** The supertable or normal table of the batches that follow. */
   schema: variant(1, {
     name: string,
     columns: resultColumns,
     /** For `withEvents`: what the rows do to stored ones, unless they are plain inserts. */
-    mode: advisory(Level.corrections, oneOf('replace', 'erase')),
+    mode: advisory(37, oneOf('replace', 'erase')),
     /** For `withIds`: the ids of the schema, its columns and its tables, and the names of those. */
     ids: advisory(
-      Level.pipeIds,
+      37,
       struct({ uid: f64, colIds: list(count), tables: list(f64), names: list(string) }),
     ),
   }),

@@ -18,7 +18,6 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import { call, service, type Call } from '../call.ts';
-import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import { resultOwners, sourceLoss, streamKey, streamSource } from '../records/stream-sources.ts';
 import type { Service } from '../service.ts';
@@ -58,7 +57,7 @@ const vgroup = struct({
   parent: count,
   parentOffset: f64,
   /** The lost vgroup whose rows up to `parentOffset` it was restored from. */
-  replaces: advisory(Level.vgroupRestores, count),
+  replaces: advisory(37, count),
 });
 export type FeedVgroup = TypeOf<typeof vgroup>;
 
@@ -113,7 +112,7 @@ const assignment = struct({
 export type TopicAssignment = TypeOf<typeof assignment>;
 
 function feedCall<Q, R>(request: Shape<Q>, response: Shape<R>): Call<Q, R> {
-  const options = { since: Level.declaredCalls, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
+  const options = { since: 36, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
   return call({ ...options, request, response });
 }
 
@@ -144,7 +143,7 @@ export const readerCalls = service('feed', {
   recover: feedCall(struct({ vgId: count, offset: f64 }), bool),
 });
 
-const sourceCall = { since: Level.streamSources, isIdempotent: true, response: streamSource };
+const sourceCall = { since: 37, isIdempotent: true, response: streamSource };
 
 /** The calls about the sources of continuous queries, such as those that read and change a `StreamSource`. */
 export const sourceCalls = service('feed', {
@@ -154,7 +153,7 @@ export const sourceCalls = service('feed', {
    * infinite if another continuous query reads them.
    */
   usefulDays: call({
-    since: Level.expiredWrites,
+    since: 38,
     request: struct({ db: string, schemaUid: f64 }),
     response: f64,
     isIdempotent: true,
@@ -164,14 +163,14 @@ export const sourceCalls = service('feed', {
    * The last page is not full.
    */
   resultOwners: call({
-    since: Level.resultOwners,
+    since: 39,
     request: struct({ ...streamKey, offset: count }),
     response: resultOwners,
     isIdempotent: true,
   }),
   /** Stores owners, and renames a child table of the query's results in the same commit. */
   placeResults: call({
-    since: Level.resultOwners,
+    since: 39,
     request: struct({
       ...streamKey,
       owners: resultOwners,
@@ -194,9 +193,9 @@ export const sourceCalls = service('feed', {
        * The number of states that a rollup's query computes. If the rollup has gained more
        * meanwhile, the call changes nothing.
        */
-      stateCount: advisory(Level.rollupCoverage, count),
+      stateCount: advisory(38, count),
       /** Replaces `StreamSource.skipped`. */
-      skipped: since(Level.undoneLosses, struct({ from: f64, to: f64 })),
+      skipped: since(39, struct({ from: f64, to: f64 })),
     }),
   }),
 });

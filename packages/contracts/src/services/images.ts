@@ -26,7 +26,6 @@ import {
 } from '@tdnode/codec';
 import type { VgId } from '@tdnode/common';
 import { call, service, type Call } from '../call.ts';
-import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import type { Service } from '../service.ts';
 import { dbOptions, vgId } from '../values.ts';
@@ -51,7 +50,7 @@ const filePiece = { file, offset: count, bytes };
 export type FilePiece = ObjectOf<typeof filePiece>;
 
 /** The tables that a split moves, as ascending f64 uids. Their state tables are implied. Omitted: all. */
-const movingUids = since(Level.partialSplits, bytes);
+const movingUids = since(39, bytes);
 
 const extractStep = struct({ piece: optional(struct(filePiece)), isComplete: bool });
 export type ExtractStep = TypeOf<typeof extractStep>;
@@ -59,7 +58,7 @@ export type ExtractStep = TypeOf<typeof extractStep>;
 const seedStart = {
   options: dbOptions,
   /** The disk space to reserve for the snapshot's files. */
-  expectedBytes: advisory(Level.partialSplits, f64),
+  expectedBytes: advisory(39, f64),
   /** The seed skips the WAL's rows of other tables. */
   movingUids,
 };
@@ -71,7 +70,7 @@ export type SeedStart = ObjectOf<typeof seedStart>;
  */
 const recordProof = struct({ time: f64, checksum: u32 });
 export type RecordProof = TypeOf<typeof recordProof>;
-const proof = advisory(Level.archiveProofs, recordProof);
+const proof = advisory(36, recordProof);
 
 /**
  * A snapshot that a replica keeps readable, with the WAL after it, until it is unpinned or has not
@@ -98,7 +97,7 @@ const logCopy = struct({
   /** Of the record `last`. */
   proof,
   /** The replica's log does not continue the request's `after`; no records are returned. */
-  isRewound: advisory(Level.archiveProofs, bool),
+  isRewound: advisory(36, bool),
 });
 export type LogCopy = TypeOf<typeof logCopy>;
 
@@ -121,7 +120,7 @@ const seedSelection = {
   /** A table's uid in `catalog` is its uid in the image plus this. */
   uidShift: f64,
   /** Replaces `uidShift`: f64 pairs of a table's uid in `catalog` and in the image. */
-  uidPairs: since(Level.restoredIds, bytes),
+  uidPairs: since(36, bytes),
 };
 
 /** A piece of `seedSelection`. A table's schema is in the same piece or in an earlier one. */
@@ -169,7 +168,7 @@ export type VerificationReport = TypeOf<typeof verificationReport>;
 function imageCall<F extends Fields, R>(
   fields: F,
   response: Shape<R>,
-  level: number = Level.declaredCalls,
+  level: number = 36,
 ): Call<{ readonly vgId: VgId } & ObjectOf<F>, R> {
   return call({
     since: level,
@@ -193,7 +192,7 @@ export const imageCalls = service('image', {
    * Returns the next piece of the files with the moving tables' rows, or none after about a second
    * without one. A failure ends the pin.
    */
-  readExtract: imageCall({ pinId: f64 }, extractStep, Level.partialSplits),
+  readExtract: imageCall({ pinId: f64 }, extractStep, 39),
   /**
    * Extends the pin's lease. Its WAL is retained from `logFrom` on, or not at all if that is
    * Infinity.
@@ -231,7 +230,7 @@ export const imageCalls = service('image', {
    */
   replaySeed: imageCall({ bytes, flushes: bool }, nothing),
   /** Adds to the schemas and tables that `digestSeed` reads and that `finishSeed` keeps. */
-  extendSeed: imageCall(seedPiece, nothing, Level.seedPieces),
+  extendSeed: imageCall(seedPiece, nothing, 40),
   /**
    * Reads all rows of the given tables. It responds after about a second, and is repeated until the
    * result is complete.
@@ -249,7 +248,7 @@ export const imageCalls = service('image', {
    * first call, so that no earlier result counts, and then polls without it.
    */
   verify: call({
-    since: Level.verifiedCopies,
+    since: 38,
     request: struct({ vgId, restarts: bool }),
     response: verificationReport,
     isIdempotent: true,

@@ -2,7 +2,6 @@
 import { advisory, bool, f64, maybe, nothing, string, struct, type TypeOf } from '@tdnode/codec';
 import { SqlType } from '@tdnode/common';
 import { call, service } from '../call.ts';
-import { Level } from '../levels.ts';
 import { inflowContent, inflowScope } from '../records/inflows.ts';
 import type { ResultColumn } from '../values.ts';
 import { pipeCall, pipeEnd } from './pipes.ts';
@@ -14,7 +13,7 @@ const inflowStatus = struct({
   run: f64,
   progress: inflowContent.progress,
   /** Whether another database has an inflow with the same prefix. */
-  hasOtherSender: advisory(Level.inflows, bool),
+  hasOtherSender: advisory(37, bool),
 });
 export type InflowStatus = TypeOf<typeof inflowStatus>;
 
@@ -49,7 +48,7 @@ export const inflowColumns: readonly ResultColumn[] = [
   { name: 'detail', type: SqlType.BINARY, bytes: TRANSFER_TEXT_CHARACTERS * 3 },
 ];
 
-const admission = { since: Level.inflows, isIdempotent: true };
+const admission = { since: 37, isIdempotent: true };
 
 /** A part of `feedCalls`. */
 export const inflowCalls = service('feed', {
@@ -69,8 +68,8 @@ export const inflowCalls = service('feed', {
       ...inflowKey,
       run: f64,
       ...inflowContent,
-      problem: advisory(Level.inflows, string),
-      lagMs: advisory(Level.inflows, f64),
+      problem: advisory(37, string),
+      lagMs: advisory(37, f64),
     }),
     inflowStatus,
   ),

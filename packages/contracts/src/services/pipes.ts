@@ -16,7 +16,6 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import { call, service, type Call } from '../call.ts';
-import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import { pipeOrigins } from '../records/inflows.ts';
 import { pipeNotes, removal, repairMode } from '../records/pipes.ts';
@@ -33,7 +32,7 @@ export const pipeEnd = struct({
   /** When each pipe that copies from it was created. */
   pipesCreated: list(f64),
   /** `max_size` has removed no row from this time on. Absent if it has removed none. */
-  keptFromMs: advisory(Level.sizeLimits, f64),
+  keptFromMs: advisory(40, f64),
 });
 export type PipeEnd = TypeOf<typeof pipeEnd>;
 
@@ -49,9 +48,9 @@ const outflow = struct({
   lastRemoval: f64,
   /** No vgroup's feed tells of these. */
   emptySupertables: list(struct({ name: string, uid: f64, version: count })),
-  notes: advisory(Level.pipeIds, pipeNotes),
+  notes: advisory(37, pipeNotes),
   /** What `show pipes` says. */
-  shown: advisory(Level.pipeIds, struct({ status: string, error: string })),
+  shown: advisory(37, struct({ status: string, error: string })),
 });
 export type Outflow = TypeOf<typeof outflow>;
 
@@ -107,17 +106,17 @@ const deletion = struct({
   /** Undefined for all tables of that schema. */
   tables: maybe(list(string)),
   /** The uids of `tables`. */
-  uids: advisory(Level.pipeIds, list(f64)),
+  uids: advisory(37, list(f64)),
   from: f64,
   to: f64,
   /** The id of the database whose pipe has asked for it, or 0. */
   copiedFrom: f64,
   /** A continuous query takes back results. */
-  isRetraction: advisory(Level.streamSources, bool),
+  isRetraction: advisory(37, bool),
   /** How many rows it deletes from each of `tables`, or from the schema, if they were counted. */
-  rows: advisory(Level.streamSources, list(maybe(f64))),
+  rows: advisory(37, list(maybe(f64))),
   /** The id under which it can be undone. */
-  undoId: advisory(Level.undoneLosses, f64),
+  undoId: advisory(39, f64),
 });
 export type Deletion = TypeOf<typeof deletion>;
 
@@ -125,7 +124,7 @@ export type Deletion = TypeOf<typeof deletion>;
 export function pipeCall<Q, R>(
   request: Shape<Q>,
   response: Shape<R>,
-  since: number = Level.pipes,
+  since: number = 36,
 ): Call<Q, R> {
   const options = { since, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
   return call({ ...options, request, response });
@@ -145,20 +144,16 @@ export const pipeCalls = service('feed', {
   locateTables: pipeCall(
     struct({ name: string, tables: list(struct({ name: string, uid: f64 })) }),
     list(fate),
-    Level.pipeIds,
+    37,
   ),
   /** The tables and supertables that were dropped since a time, and are not purged. */
   droppedSince: pipeCall(
     struct({ db: string, schema: maybe(string), time: f64 }),
     list(sourceTable),
-    Level.pipeIds,
+    37,
   ),
-  droppedTables: pipeCall(
-    struct({ db: string, uids: list(f64) }),
-    list(droppedSchema),
-    Level.pipeIds,
-  ),
-  notePipe: pipeCall(struct({ db: string, uid: f64, note }), nothing, Level.pipeIds),
+  droppedTables: pipeCall(struct({ db: string, uids: list(f64) }), list(droppedSchema), 37),
+  notePipe: pipeCall(struct({ db: string, uid: f64, note }), nothing, 37),
   dropRemovals: pipeCall(struct({ db: string, ids: list(string) }), nothing),
 
   /** Drops those of the tables that exist. A supertable is dropped only if it is empty. */

@@ -1,7 +1,6 @@
 /** Rollups, as a select learns of them with its database. */
 import { advisory, bool, count, f64, list, optional, struct, type TypeOf } from '@tdnode/codec';
 import { COLUMNS_MAX } from '@tdnode/common';
-import { Level } from '../levels.ts';
 import { name, sqlDialect, sqlType } from '../values.ts';
 import { feedOffsets } from './feed-position.ts';
 
@@ -18,7 +17,7 @@ const state = struct({
   colId: count,
   type: sqlType,
   /** Windows that begin before this stored time lack this state. */
-  from: advisory(Level.rollupCoverage, f64),
+  from: advisory(38, f64),
 });
 
 /** The shape of a `RollupBase`. */
@@ -51,7 +50,7 @@ export const rollupMeta = struct({
   keepDays: count,
   sourceKeepDays: count,
   /** Whether `max_size` may have removed rows of the source, however young. */
-  hasSizeLimit: advisory(Level.sizeLimits, bool),
+  hasSizeLimit: advisory(40, bool),
   /** The stored time before which its states came from a dump, without their raw rows. */
   sourceFrom: optional(f64),
   /** `count(*)` comes first. */
@@ -62,7 +61,7 @@ export const rollupMeta = struct({
    */
   progress: optional(struct({ offsets: feedOffsets, completeBefore: f64 })),
   /** It has no states of the rows before this stored time, which were gone when it was created. */
-  statesFrom: advisory(Level.rollupCoverage, f64),
-  base: advisory(Level.rollupCoverage, rollupBase),
+  statesFrom: advisory(38, f64),
+  base: advisory(38, rollupBase),
 });
 export type RollupMeta = TypeOf<typeof rollupMeta>;

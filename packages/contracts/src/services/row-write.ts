@@ -130,7 +130,7 @@ export interface RowWrite<Tag = TagValue>
   readonly isImport?: boolean;
   /** For a pipe, the id of the database that the rows come from. The write ends once they are final. */
   readonly copiedFrom?: number;
-  /** Default: `insert`. For any other, the caller must have checked `Level.corrections`. */
+  /** Default: `insert`. For any other, the caller must have checked level 37. */
   readonly mode?: SubmitMode;
 }
 

@@ -17,7 +17,6 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import { call } from '../call.ts';
-import { Level } from '../levels.ts';
 import { DNODES_MAX } from '../limits.ts';
 import { checkedByte, endPoint } from '../values.ts';
 import { streamDefinitions, streamsReport } from './streams.ts';
@@ -84,7 +83,7 @@ const disk = struct({
   errors: count,
   probeMs: f64,
   /** If several folders are on one file system, only the first has the account. */
-  account: advisory(Level.diskAccounts, accountReport),
+  account: advisory(39, accountReport),
 });
 export type DiskReport = TypeOf<typeof disk>;
 
@@ -112,17 +111,17 @@ const report = struct({
   vnodes: list(vnodeReport, MAX_VNODES),
   /** Omitted if it neither runs nor accepts continuous queries. */
   streams: optional(streamsReport),
-  transfers: advisory(Level.transfers, transfersReport),
-  disks: advisory(Level.diskHealth, list(disk, MAX_DISKS)),
+  transfers: advisory(36, transfersReport),
+  disks: advisory(37, list(disk, MAX_DISKS)),
   /** taos.cfg's `zone`, in lower case. */
-  zone: advisory(Level.dnodeMarks, text(256)),
-  settings: advisory(Level.clusterSettings, settingsReport),
+  zone: advisory(37, text(256)),
+  settings: advisory(37, settingsReport),
   /** Omitted by the only dnode of a cluster. */
-  fitness: advisory(Level.leaderFitness, fitness),
+  fitness: advisory(38, fitness),
   /** The least that `minimalDataDirGB` asks of any of its disks, and its number of engine threads. */
-  capacity: advisory(Level.spreading, struct({ reserveBytes: f64, engines: count })),
+  capacity: advisory(38, struct({ reserveBytes: f64, engines: count })),
   /** The `memoryLimit` that is in force. */
-  memoryLimitBytes: advisory(Level.tableMemory, f64),
+  memoryLimitBytes: advisory(40, f64),
 });
 export type StatusReport = TypeOf<typeof report>;
 
@@ -157,17 +156,17 @@ const response = union({
      * reported.
      */
     streams: optional(streamDefinitions),
-    backup: advisory(Level.backupParameters, backupParameters),
+    backup: advisory(36, backupParameters),
     /** Like `streams`, for sources and pipes. */
-    transfers: advisory(Level.transfers, assignedTransfers),
+    transfers: advisory(36, assignedTransfers),
     /** For this dnode's replicas that are behind. One that has stopped cannot tell by itself. */
-    leaderVersions: advisory(Level.diskHealth, list(leaderVersion, MAX_VNODES)),
+    leaderVersions: advisory(37, list(leaderVersion, MAX_VNODES)),
     /** Omitted if the dnode has reported this version. */
-    settings: advisory(Level.clusterSettings, sentSettings),
+    settings: advisory(37, sentSettings),
     /** Why this dnode must fail its readiness check, if it must. */
-    unreadiness: advisory(Level.leaderFitness, message),
+    unreadiness: advisory(38, message),
     /** For this dnode's disks that are short. */
-    horizons: advisory(Level.diskAccounts, list(diskHorizon, MAX_DISKS)),
+    horizons: advisory(39, list(diskHorizon, MAX_DISKS)),
     /** The cluster's committed feature level. */
     featureLevel: trailing(count),
   }),

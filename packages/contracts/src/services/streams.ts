@@ -13,7 +13,6 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import { COLUMNS_MAX, TAGS_MAX } from '@tdnode/common';
-import { Level } from '../levels.ts';
 import { name, sqlDialect } from '../values.ts';
 
 const MAX_STREAMS = 65_536;
@@ -29,13 +28,13 @@ export const streamForm = {
   /**
    * How long the result of an open window may be outdated. If omitted, open windows have no result.
    */
-  maxDelayMs: since(Level.streamForms, f64),
+  maxDelayMs: since(38, f64),
   /** The columns that take the results, in their order. */
-  columns: since(Level.streamForms, list(name, COLUMNS_MAX)),
+  columns: since(38, list(name, COLUMNS_MAX)),
   /** The tags that take the partition keys of these names. */
-  tags: since(Level.streamForms, list(name, TAGS_MAX)),
+  tags: since(38, list(name, TAGS_MAX)),
   /** The expression that names a partition's child table. */
-  subtable: since(Level.streamForms, text(16_384)),
+  subtable: since(38, text(16_384)),
 };
 
 /** What `create stream` adds to a continuous query. */
@@ -78,7 +77,7 @@ const definition = struct({
   sql: text(16_384),
   /** Omitted if it was created by `create table … as select`. */
   options: optional(options),
-  rollup: since(Level.rollups, rollup),
+  rollup: since(37, rollup),
 });
 export type StreamDefinition = TypeOf<typeof definition>;
 

@@ -12,7 +12,6 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import { SqlType } from '@tdnode/common';
-import { Level } from '../levels.ts';
 import { transferFields, type SourceState, type TransferState } from '../records/transfers.ts';
 import { STORED_SQL_BYTES } from '../stored-statement.ts';
 import { name, type ResultColumn } from '../values.ts';
@@ -66,10 +65,10 @@ const progress = {
   /** When that error last occurred, ms since 1970. */
   errorAt: f64,
   /** Of a source: the revision that is in force, with its order carried out. */
-  revision: advisory(Level.sourceSessions, f64),
+  revision: advisory(37, f64),
   /** Its rejected messages that can be replayed, and those that cannot. Absent until it has read them. */
-  kept: advisory(Level.sourceSessions, f64),
-  lost: advisory(Level.sourceSessions, f64),
+  kept: advisory(37, f64),
+  lost: advisory(37, f64),
 };
 export type TransferProgress = ObjectOf<typeof progress>;
 

@@ -30,7 +30,7 @@ import {
 } from '../records/undo.ts';
 import { batchOf, columns, schema, sqlType } from '../values.ts';
 
-const options = { since: Level.undo, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
+const options = { since: 38, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
 
 /** A table's uid and its last known name, which a rename may have outdated. */
 const likelyTable = struct({ uid: f64, name: string });
@@ -49,7 +49,7 @@ export const undoCalls = service('feed', {
       db: string,
       ...undoableFields,
       /** The id of a change with the same kind of effect, to which this statement is added. */
-      joins: since(Level.sharedChanges, f64),
+      joins: since(40, f64),
     }),
     response: union({ listed: variant(0, { id: f64 }), refused: variant(1, { reason: string }) }),
   }),
@@ -71,9 +71,9 @@ export const undoCalls = service('feed', {
       undoable,
       droppedColumns: list(struct({ id: f64, name: string })),
       /** The listed deletes and updates that came after it, and may have changed the same tables. */
-      laterIds: advisory(Level.undoProgress, list(f64)),
+      laterIds: advisory(39, list(f64)),
       /** A later statement of the same user that is not listed. */
-      unlisted: advisory(Level.unlistedStatements, unlisted),
+      unlisted: advisory(40, unlisted),
     }),
   }),
   /**
@@ -82,14 +82,14 @@ export const undoCalls = service('feed', {
    */
   noteUnlisted: call({
     ...options,
-    since: Level.unlistedStatements,
+    since: 40,
     request: struct({ user: string, ...unlistedFields }),
     response: nothing,
   }),
   /** The id of a user's newest listed statement, in any database. */
   lastUndoable: call({
     ...options,
-    since: Level.undoProgress,
+    since: 39,
     request: struct({ user: string }),
     response: maybe(f64),
   }),
@@ -99,7 +99,7 @@ export const undoCalls = service('feed', {
    */
   saveRemainders: call({
     ...options,
-    since: Level.undoProgress,
+    since: 39,
     request: struct({
       db: string,
       id: f64,
@@ -115,7 +115,7 @@ export const undoCalls = service('feed', {
    */
   reportUndo: call({
     ...options,
-    since: Level.undoneLosses,
+    since: 39,
     request: struct({ db: string, id: f64 }),
     response: list(struct({ db: string, name: string })),
   }),
@@ -129,7 +129,7 @@ export const undoCalls = service('feed', {
   }),
 });
 
-const stepOptions = { ...options, since: Level.batchedDrops, deadlineMs: 120_000 };
+const stepOptions = { ...options, since: 39, deadlineMs: 120_000 };
 
 /** The steps of `drop tables` and of its undo. Served by the mnode leader. */
 export const batchedDropCalls = service('feed', {
@@ -155,7 +155,7 @@ export const batchedDropCalls = service('feed', {
   }),
 });
 
-const mergeOptions = { ...stepOptions, since: Level.mergedSuccessors };
+const mergeOptions = { ...stepOptions, since: 40 };
 const attemptOptions = { ...stepOptions, since: Level.exactMerges };
 const attemptFields = { db: string, id: f64, attempt: f64 };
 
@@ -245,7 +245,7 @@ export const undoPosition = struct({
   range: count,
   from: f64,
   /** The checksum of the file's frames that have been begun. */
-  crc: advisory(Level.undoReplicas, u32),
+  crc: advisory(39, u32),
 });
 
 /** See `undoPosition`. */
@@ -272,7 +272,7 @@ export const undoPage = union({
   later: variant(1, { next: maybe(undoPosition) }),
   end: variant(2, {}),
   /** The replica has no undo file of that statement. With `isLost`, it has given the statement up. */
-  none: variant(3, { isLost: advisory(Level.undoReplicas, bool) }),
+  none: variant(3, { isLost: advisory(39, bool) }),
 });
 
 /** See `undoPage`. */

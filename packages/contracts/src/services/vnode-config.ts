@@ -2,7 +2,6 @@
 import { crc32 } from 'node:zlib';
 import { bool, count, f64, list, optional, since, struct, type TypeOf } from '@tdnode/codec';
 import type { DbOptions } from '@tdnode/common';
-import { Level } from '../levels.ts';
 import { MAX_REPLICAS } from '../limits.ts';
 import { dbOptions, endPoint, feedKeep, name, vgId, type FeedKeep } from '../values.ts';
 
@@ -17,7 +16,7 @@ const supertableKeep = struct({
   uid: f64,
   days: f64,
   /** Whether `days` also applies if the database's `keep` is shorter. */
-  outlivesDb: since(Level.retentionCutoff, bool),
+  outlivesDb: since(37, bool),
 });
 export type SupertableKeep = TypeOf<typeof supertableKeep>;
 

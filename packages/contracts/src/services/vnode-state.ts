@@ -11,7 +11,6 @@ import {
   text,
   type TypeOf,
 } from '@tdnode/codec';
-import { Level } from '../levels.ts';
 import { MAX_REPLICAS } from '../limits.ts';
 import { name } from '../values.ts';
 import { vnodeSpace } from './disk-space.ts';
@@ -101,15 +100,15 @@ export const vnodeStats = struct({
    */
   repairs: optional(count),
   /** Bytes of segment files that wait to be compacted. */
-  compactionBacklog: advisory(Level.compactionBacklog, count),
-  retainedLog: advisory(Level.retainedLog, retainedLog),
+  compactionBacklog: advisory(36, count),
+  retainedLog: advisory(36, retainedLog),
   /** Rows that it discarded as the leader since it was opened, and those that it did not look up. */
-  duplicates: advisory(Level.duplicateRules, struct({ discarded: count, unchecked: count })),
-  usage: advisory(Level.spreading, usage),
-  space: advisory(Level.diskAccounts, vnodeSpace),
+  duplicates: advisory(37, struct({ discarded: count, unchecked: count })),
+  usage: advisory(38, usage),
+  space: advisory(39, vnodeSpace),
   /** Whether it has applied a `guardTags`. */
-  guardsTags: advisory(Level.tagHistories, bool),
-  tableMemory: advisory(Level.tableMemory, tableMemory),
+  guardsTags: advisory(40, bool),
+  tableMemory: advisory(40, tableMemory),
 });
 export type VnodeStats = TypeOf<typeof vnodeStats>;
 
@@ -136,16 +135,16 @@ export const vnodeReport = struct({
   damage: optional(text(2048)),
   /** Damage that the replica repairs by itself, if it can. */
   damaged: optional(damageReport),
-  retainedLog: advisory(Level.retainedLog, retainedLog),
+  retainedLog: advisory(36, retainedLog),
   /** Whether its engine does not respond. The figures are then the last known ones. */
-  isSilent: advisory(Level.diskHealth, bool),
+  isSilent: advisory(37, bool),
   /** The database in its configuration, which is outdated if it has missed a rename. */
-  db: advisory(Level.renames, name),
+  db: advisory(37, name),
   /** Only leaders report it. */
-  usage: advisory(Level.spreading, usage),
-  space: advisory(Level.diskAccounts, vnodeSpace),
+  usage: advisory(38, usage),
+  space: advisory(39, vnodeSpace),
   /** Whether it has applied a `guardTags`. Reported with `lastChange`. */
-  guardsTags: advisory(Level.tagHistories, bool),
-  tableMemory: advisory(Level.tableMemory, tableMemory),
+  guardsTags: advisory(40, bool),
+  tableMemory: advisory(40, tableMemory),
 });
 export type VnodeReport = TypeOf<typeof vnodeReport>;

@@ -60,7 +60,7 @@ const catalog = struct({
   schemaUids: f64Array,
   schemaVersions: u32Array,
   /** The CRC-32 of the name of each table in `tableUids`. */
-  nameHashes: advisory(Level.renames, u32Array),
+  nameHashes: advisory(37, u32Array),
 });
 export type VnodeCatalog = TypeOf<typeof catalog>;
 
@@ -104,10 +104,7 @@ export type ReplicaDigest = TypeOf<typeof replicaDigest>;
 const atLeast = optional(f64);
 
 /** Whose account pays for the read; see `Owner` in package common. */
-const owner = advisory(
-  Level.accounts,
-  struct({ user: count, id: count, since: advisory(Level.admission, f64) }),
-);
+const owner = advisory(36, struct({ user: count, id: count, since: advisory(37, f64) }));
 
 const queryOptions = {
   atLeast,
@@ -115,11 +112,11 @@ const queryOptions = {
   lastSplit: optional(count),
   owner,
   /** The sender and number of the `query` frame that may have started this fragment already. */
-  started: advisory(Level.forwardedQueries, struct({ dnodeId: count, id: f64 })),
+  started: advisory(36, struct({ dnodeId: count, id: f64 })),
   /** Whether it also reads the expired rows that have not been removed. */
-  readsExpired: advisory(Level.retentionCutoff, bool),
+  readsExpired: advisory(37, bool),
   /** It reads just these tables, under these names, even if they have been renamed or dropped. */
-  tables: advisory(Level.pipeIds, list(struct({ uid: f64, name: string }))),
+  tables: advisory(37, list(struct({ uid: f64, name: string }))),
   /** Starts a *watch* with this random id. It ends when a table of the vnode is added or changed. */
   startsWatch: since(Level.tableWatches, f64),
   /** The query fails with `TDB_TAG_VER_OUT_OF_DATE`, before its first frame, if one of these has ended. */
@@ -130,7 +127,7 @@ const fragmentValues = struct({ uid: f64, filter: maybe(condition), from: f64, t
 /** All that differs between the fragments of one cached plan. */
 export type FragmentValues = TypeOf<typeof fragmentValues>;
 
-/** Requests of `vnode.query` that have the same fragment. Exists since `Level.sharedFragments`. */
+/** Requests of `vnode.query` that have the same fragment. Exists since level 39. */
 export const sharedQuery = struct({
   /** An encoded `runnableFragment`. */
   fragment: blob(MAX_LARGE_BYTES),
@@ -165,7 +162,7 @@ export type RowHold = TypeOf<typeof rowHold>;
 export const vnodeCalls = service('vnode', {
   /** Runs one fragment of a query. The frames are encoded batches, unless the fragment says otherwise. */
   query: stream({
-    since: Level.declaredCalls,
+    since: 36,
     request: struct({
       vgId,
       fragment: runnableFragment,
@@ -180,7 +177,7 @@ export const vnodeCalls = service('vnode', {
    * frame precedes the batches of each schema.
    */
   feed: stream({
-    since: Level.declaredCalls,
+    since: 36,
     request: struct({ vgId, ...feedRead, atLeast, owner }),
     frames: [feedFrame],
     isIdempotent: true,
@@ -191,7 +188,7 @@ export const vnodeCalls = service('vnode', {
    * the last is the digest.
    */
   digest: stream({
-    since: Level.declaredCalls,
+    since: 36,
     request: struct(replicaAt),
     frames: [replicaDigest],
     isIdempotent: true,
@@ -201,11 +198,11 @@ export const vnodeCalls = service('vnode', {
    * or with `onlyGarbage` those that have deleted or purged data. The caller polls until it returns `done`.
    */
   flush: call({
-    since: Level.declaredCalls,
+    since: 36,
     request: struct({
       ...replicaAt,
       compacts: bool,
-      onlyGarbage: advisory(Level.targetedPurges, bool),
+      onlyGarbage: advisory(39, bool),
     }),
     response: flushProgress,
     isIdempotent: true,
@@ -215,14 +212,14 @@ export const vnodeCalls = service('vnode', {
    * retention clock has not reached `nowMs`.
    */
   expiredTables: call({
-    since: Level.tableExpiry,
+    since: 37,
     request: struct({ vgId, nowMs: f64, uids: f64Array, keptFromMs: f64Array, onlySealed: bool }),
     response: f64Array,
     isIdempotent: true,
   }),
   /** Lets the leader remove, in the background, the rows that had been hidden for `graceMs` at `nowMs`. */
   removeExpired: call({
-    since: Level.retentionCutoff,
+    since: 37,
     request: struct({
       vgId,
       /** A vnode with other options removes nothing. */
@@ -234,7 +231,7 @@ export const vnodeCalls = service('vnode', {
        * For `max_size`, after `oldestRows`: the rows before this time go too, without a grace period,
        * as far as they take no more than that call has said. Rollup states stay.
        */
-      sizeCutMs: since(Level.sizeLimits, f64),
+      sizeCutMs: since(40, f64),
     }),
     response: nothing,
     isIdempotent: true,
@@ -244,7 +241,7 @@ export const vnodeCalls = service('vnode', {
    * vnode could not measure its files, as when a removal came in between.
    */
   oldestRows: call({
-    since: Level.sizeLimits,
+    since: 40,
     request: struct({ vgId, bytes: f64 }),
     response: maybe(oldestRows),
     isIdempotent: true,
@@ -277,23 +274,21 @@ export const vnodeCalls = service('vnode', {
    * that the vnode does not own are left out.
    */
   rowRanges: call({
-    since: Level.streamSources,
-    request: struct({ vgId, uids: f64Array, tagIds: since(Level.partitionLosses, list(count)) }),
-    response: list(
-      struct({ uid: f64, from: f64, to: f64, tags: since(Level.partitionLosses, tagsById) }),
-    ),
+    since: 37,
+    request: struct({ vgId, uids: f64Array, tagIds: since(39, list(count)) }),
+    response: list(struct({ uid: f64, from: f64, to: f64, tags: since(39, tagsById) })),
     isIdempotent: true,
   }),
   /** For each supertable or normal table, the stored time from which `keep` has removed no row. */
   removedBefore: call({
-    since: Level.rollupCoverage,
+    since: 38,
     request: struct({ vgId, schemaUids: list(f64) }),
     response: list(f64),
     isIdempotent: true,
   }),
   /** Reads the rows that the statement `undoId` has deleted or updated, a page at a time. */
   undoRows: call({
-    since: Level.undo,
+    since: 38,
     request: struct({ vgId, undoId: f64, position: maybe(undoPosition) }),
     response: undoPage,
     isIdempotent: true,
@@ -301,14 +296,14 @@ export const vnodeCalls = service('vnode', {
   }),
   /** The replicas that may serve an undo, the leader first, and the version that they need for it. */
   undoSources: call({
-    since: Level.undoReplicas,
+    since: 39,
     request: struct({ vgId }),
     response: struct({ version: count, dnodeIds: list(count) }),
     isIdempotent: true,
   }),
   /** Like `undoRows`, from one of those replicas. */
   replicaUndoRows: call({
-    since: Level.undoReplicas,
+    since: 39,
     request: struct({ ...replicaAt, undoId: f64, position: maybe(undoPosition) }),
     response: undoPage,
     isIdempotent: true,
@@ -322,7 +317,7 @@ export const vnodeCalls = service('vnode', {
   }),
   /** For each series, the uid of a child table that has its tags, or 0. */
   findSeries: call({
-    since: Level.seriesByTags,
+    since: 37,
     request: struct({
       vgId,
       /** As for `query`. */
@@ -344,7 +339,7 @@ export const vnodeCalls = service('vnode', {
    * `NO_TAG_HASH`. The condition is tested as if the table had its `newTags`.
    */
   matchTables: call({
-    since: Level.tableGrants,
+    since: 38,
     request: struct({
       vgId,
       condition,
@@ -359,7 +354,7 @@ export const vnodeCalls = service('vnode', {
    * `afterMs`, in ms since 1970. Also true if the vnode does not remember that far back.
    */
   hasLeftCondition: call({
-    since: Level.tableGrants,
+    since: 38,
     request: struct({ vgId, schemaUid: f64, condition, afterMs: f64 }),
     response: bool,
     isIdempotent: true,
@@ -372,18 +367,18 @@ export const vnodeCalls = service('vnode', {
    * number. `lastSplit` is as for `query`.
    */
   tagValues: call({
-    since: Level.tagDirectory,
+    since: 39,
     request: struct({ vgId, lastSplit: count }),
     response: struct({
       lastChange: f64,
       hashes: maybe(u32Array),
-      coversFrom: advisory(Level.tagHistories, f64),
+      coversFrom: advisory(40, f64),
     }),
     isIdempotent: true,
   }),
   /** The first MAX_UNLISTED_TAGS tag values that `hashes` do not cover. `lastSplit` is as for `query`. */
   unlistedTags: call({
-    since: Level.tagHistories,
+    since: 40,
     request: struct({ vgId, lastSplit: count, hashes: u32Array }),
     response: list(unlistedTag),
     isIdempotent: true,
@@ -391,14 +386,14 @@ export const vnodeCalls = service('vnode', {
   }),
   /** The number of the last change from the mnode that one replica has applied. */
   lastChange: call({
-    since: Level.tagHistories,
+    since: 40,
     request: struct({ vgId, dnodeId: count }),
     response: f64,
     isIdempotent: true,
   }),
   /** An entry for each owner that has rows. `lastSplit` is as for `query`. */
   diskUsage: call({
-    since: Level.diskUsage,
+    since: 37,
     request: struct({ vgId, lastSplit: count }),
     response: list(diskUsage, MAX_UIDS),
     isIdempotent: true,
@@ -406,7 +401,7 @@ export const vnodeCalls = service('vnode', {
   }),
   /** In the order of `uids`. A table that the vnode does not have weighs nothing. */
   tableLoads: call({
-    since: Level.tableLoads,
+    since: 39,
     request: struct({ vgId, uids: f64Array }),
     response: tableLoads,
     isIdempotent: true,
@@ -445,7 +440,7 @@ const writeResult = struct({
   /** The version that was assigned to the write in its vgroup. */
   version: count,
   /** The rows that the rule `ignore` has discarded; omitted if there are none. */
-  discarded: advisory(Level.duplicateRules, count),
+  discarded: advisory(37, count),
 });
 export type WriteResult = TypeOf<typeof writeResult>;
 
