@@ -2,145 +2,41 @@
  * The current build opens what earlier releases wrote: data folders, stopped cleanly or killed with rows still in the WAL, dumps and
  * backups. It must return the rows that the release returned. `generate.mjs` writes the fixtures.
  */
-import { execFileSync } from 'node:child_process';
-import {
-  cpSync,
-  existsSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, readdirSync } from 'node:fs';
 import path from 'node:path';
-import { brotliDecompressSync } from 'node:zlib';
-import {
-  until,
-  endPoint,
-  sql,
-  WITH_POSTGRES,
-  isFull,
-  skipUnless,
-  objectsOf,
-} from '@tdnode/testkit';
+import { until, sql, WITH_POSTGRES, isFull, skipUnless, objectsOf } from '@tdnode/testkit';
 import { Client } from 'pg';
-import { describe, expect, onTestFinished, test } from 'vitest';
-import { TestCluster } from '../cluster-harness.ts';
+import { describe, expect, test } from 'vitest';
 import type { Taosd } from '../harness.ts';
 import { HttpStream } from '../../../http/test/http-stream.ts';
 import { ProtocolClient } from '../../../protocols/test/protocol-client.ts';
 import { runTool } from '../run-tool.ts';
 import { TmqClient } from '../../../websocket/test/tmq-client.ts';
 import { hasMosquitto, newMosquitto, type Mosquitto } from '../transfers/mosquitto.ts';
-import { RELEASES } from './release-list.ts';
+import {
+  expectAnswers,
+  expectRecorded,
+  install,
+  newCluster,
+  opened,
+  releases,
+  releasesWith,
+  rowsOf,
+  send,
+  start,
+  startAt,
+  unpack,
+  valuesOf,
+  type Fixture,
+} from './fixtures.ts';
 import { LABELS, LONG_LABEL, PAGED_PREFIX, seriesOf, sizedRowOf } from './workload.mjs';
 
-const FIXTURES = import.meta.dirname;
 /** A killed dnode has both files and a WAL to replay. */
 const SCENARIOS = [
   'three-killed',
   ...(isFull ? ['single-killed', 'single-stopped', 'two-stopped'] : []),
 ];
 const SEGMENT_FORMAT_OFFSET = 8;
-const DATABASES = ['millis', 'micros', 'nanos', 'events'];
-/** As in releases/workload.mjs. */
-const SETTINGS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 2 };
-
-const releases = readdirSync(FIXTURES, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory())
-  .map(({ name }) => name);
-/** Only the full run opens the fixtures of releases before the last. */
-const opened = isFull ? releases : [RELEASES[0]!.commit];
-
-interface Fixture {
-  readonly folder: string;
-  /** The serverPort that each dnode had. */
-  readonly ports: readonly number[];
-  /** The rows of each query, as JSON text. */
-  readonly answers: Readonly<Record<string, string>>;
-  /** For `features` and `undos`: when it was written, and the tokens of each round. `customers` and `limits` have only the time. */
-  readonly time: number;
-  readonly resumeTokens: readonly string[];
-  readonly accessTokens: readonly string[];
-  /** For `transfers` and `corrections`, which also have a `time`: the token of their pipes. */
-  readonly pipeToken: string;
-}
-
-/** Unpacks a fixture for the running test. */
-function unpack(release: string, name: string): Fixture {
-  const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-upgrade-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const input = brotliDecompressSync(readFileSync(path.join(FIXTURES, release, `${name}.tar.br`)));
-  execFileSync('tar', ['-x', '-m', '-f', '-', '-C', folder], { input });
-  const expected = readFileSync(path.join(folder, 'expected.json'), 'utf8');
-  return { folder, ...(JSON.parse(expected) as Omit<Fixture, 'folder'>) };
-}
-
-function newCluster(settings = {}): TestCluster {
-  const cluster = new TestCluster({ ...SETTINGS, ...settings });
-  onTestFinished(() => cluster.dispose());
-  return cluster;
-}
-
-/** Gives the data folders to dnodes on free ports, and enters those ports in the dnodes' address lists. */
-async function install({ folder, ports }: Fixture, cluster: TestCluster): Promise<void> {
-  for (const i of ports.keys()) {
-    const dnode = await cluster.add();
-    cpSync(path.join(folder, `dnode${i + 1}`), dnode.dataDir, { recursive: true });
-  }
-  const moved = (_: string, port: string): string =>
-    endPoint(cluster.dnodes[ports.indexOf(Number(port))]!);
-  for (const { dataDir } of cluster.dnodes) {
-    for (const name of ['dnodeEps.json', 'mnodeEpSet.json']) {
-      const file = path.join(dataDir, 'dnode', name);
-      writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/localhost:(\d+)/g, moved));
-    }
-  }
-}
-
-async function send(dnode: Taosd, statement: string, login = 'root:taosdata'): Promise<string> {
-  const headers = { authorization: `Basic ${btoa(login)}` };
-  const response = await fetch(`${dnode.rest}/rest/sql`, {
-    method: 'POST',
-    body: statement,
-    headers,
-  });
-  return response.text();
-}
-
-/** Starts all dnodes and waits until every replica is in sync. */
-async function start({ dnodes, first }: TestCluster): Promise<void> {
-  await Promise.all(dnodes.map((dnode) => dnode.start()));
-  for (const list of ['dnodes', 'mnodes', ...DATABASES.map((db) => `${db}.vgroups`)]) {
-    await until(async () => {
-      return !/"error"|"offline"|syncing|unsynced|updating/.test(await send(first, `show ${list}`));
-    });
-  }
-}
-
-/** The rows as text, so that 64-bit integers keep their digits. An election may fail a query, so errors are retried. */
-async function rowsOf(dnode: Taosd, query: string): Promise<string> {
-  let rows: string | undefined;
-  await until(async () => {
-    const text = await send(dnode, query);
-    rows = /"data":(.*),"rows":/s.exec(text)?.[1];
-    expect(rows, `${query}: ${text}`).toBeDefined();
-  });
-  return rows!;
-}
-
-/** Spreads the queries over the dnodes and checks their results. */
-async function expectAnswers(dnodes: readonly Taosd[], answers: Fixture['answers']): Promise<void> {
-  const queries = Object.keys(answers);
-  expect(queries.length).toBeGreaterThan(90);
-  await Promise.all(
-    dnodes.map(async (dnode, share) => {
-      for (const query of queries.filter((_, i) => i % dnodes.length === share))
-        expect(await rowsOf(dnode, query), query).toBe(answers[query]);
-    }),
-  );
-}
 
 async function expectUsers(dnode: Taosd): Promise<void> {
   const read = 'select * from millis.p0';
@@ -211,29 +107,6 @@ describe.each(opened)('release %s', (release) => {
     await expectAnswers([dnode], answers);
   });
 });
-
-/**
- * Starts a dnode whose clock is set to `time`, before dropped tables and retained WAL have expired.
- */
-function startAt(dnode: Taosd, time: number): Promise<void> {
-  const preload = new URL('../wrong-clock.mjs', import.meta.url).href;
-  const variables = [`CLOCK_OFF_MS=${time - Date.now()}`, `CLOCK_OFF_WHILE=${dnode.dir}`];
-  return dnode.start(['env', `NODE_OPTIONS=--import=${preload}`, ...variables]);
-}
-
-const valuesOf = async (dnode: Taosd, table: string): Promise<unknown[]> =>
-  (await sql(dnode, `select v from ${table} order by v`)).flat();
-
-async function expectRecorded(dnode: Taosd, { answers }: Fixture): Promise<void> {
-  for (const [query, rows] of Object.entries(answers)) {
-    // The release that recorded the result left out the group of NULL.
-    const comparable = query.replace(' group by path ', ' where path is not null group by path ');
-    expect(await rowsOf(dnode, comparable), query).toBe(rows);
-  }
-}
-
-const releasesWith = (scenario: string): string[] =>
-  opened.filter((release) => existsSync(path.join(FIXTURES, release, `${scenario}.tar.br`)));
 
 /** The consumer group and the resume token each continue with the one row that they had not read. */
 async function expectUnread(
