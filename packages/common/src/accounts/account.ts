@@ -222,6 +222,10 @@ export class Account extends StopController {
     AdmissionQueue.of(pool).wake();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   /** A tick that a microtask queues runs once all microtasks have. */
   static #suspendSoon = (): void => process.nextTick(Account.#suspend);
 

@@ -55,6 +55,10 @@ export class Reservation {
     this.#share.clear();
   }
 
+  [Symbol.dispose](): void {
+    this.release();
+  }
+
   #check(): void {
     this.#unchecked = 0;
     const needed = this.#share.get('promised');

@@ -181,6 +181,10 @@ class WatchedHandle implements FileHandle {
     this.#handle.close();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #syncLater(done: (error: Error | undefined) => void): void {
     const { health } = this.#disk;
     const began = performance.now();

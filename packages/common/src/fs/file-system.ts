@@ -6,7 +6,7 @@ import type { LoadQueue } from '../prefetch/load-queue.ts';
  * An open file of a `FileSystem`. A write either stores all bytes or throws, and after a throw the
  * contents of its range are unknown.
  */
-export interface FileHandle {
+export interface FileHandle extends Disposable {
   /** Writes all of `bytes` at `position` (bytes from the start). */
   write(bytes: Uint8Array, position: number): void;
   /** Writes all of `parts`, one after the other, at `position`. */

@@ -117,6 +117,10 @@ class NodeFileHandle implements FileHandle {
     this.#isClosed = true;
     fs.closeSync(this.#descriptor);
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }
 
 function closedError(path: string): Error {

@@ -73,6 +73,10 @@ export class InputClaim {
     this.#leave();
   }
 
+  [Symbol.dispose](): void {
+    this.release();
+  }
+
   /**
    * On a small dnode, the objects of one message can exceed all `input`. They reach the old
    * generation, and would double the process before its memory is next measured.

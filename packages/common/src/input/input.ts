@@ -106,6 +106,10 @@ export class Input {
     this.#claim.release();
   }
 
+  [Symbol.dispose](): void {
+    this.release();
+  }
+
   #use(allocate: Allocate | undefined): Buffer {
     this.#claim.beginUse();
     return this.#received.take(allocate);

@@ -74,6 +74,10 @@ export class CopyPrefetch {
     this.#prefetcher.close();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #reach(read: NextRead): boolean {
     const to = read.position + read.length;
     const index = this.#stretches.findIndex((stretch) => isContinuedBy(stretch, read));

@@ -231,6 +231,10 @@ export class Prefetcher implements DiskReads {
     this.#awaited = [];
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #countWait(waitedMs: number): void {
     // Without a request to a disk, the work has only waited for its turn in the event loop.
     if (this.#lastPath === undefined) return;

@@ -56,6 +56,10 @@ export class SequentialPrefetch {
     this.pass(Infinity);
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #requestNext(): void {
     const position = this.#requestedTo;
     // Aligned requests share no page, so each page is evicted with the one that loaded it.

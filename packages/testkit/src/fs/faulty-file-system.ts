@@ -255,4 +255,8 @@ class FaultyFileHandle implements FileHandle {
   close(): void {
     this.#inner.close();
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }

@@ -360,6 +360,10 @@ export class MemoryFileHandle implements FileHandle {
     this.#closed = true;
     this.#owner.closed(this);
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }
 
 /** Creates an error like those of Node's `fs` functions. */

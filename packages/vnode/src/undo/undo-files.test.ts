@@ -132,7 +132,7 @@ test.each([
   const read = (): never => {
     throw Object.assign(new Error('the read failed'), { code });
   };
-  Object.assign(fs, { open: () => ({ read, close: () => {} }) });
+  Object.assign(fs, { open: () => ({ read, close: () => {}, [Symbol.dispose]: () => {} }) });
   expect(() => file!.read(new Uint8Array(1), 0)).toThrow(expected);
 });
 
