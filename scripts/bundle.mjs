@@ -84,6 +84,7 @@ const DEFERRED = new Set([
   'hyparquet-writer',
   'flatbuffers',
   '@aws-sdk/client-s3',
+  '@exodus/bytes/encoding-browser.js',
 ]);
 /** What fastify requires only for features that are not used here, or shares with the programs. */
 const FASTIFY_PARTS = [

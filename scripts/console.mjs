@@ -31,7 +31,7 @@ function sharedModules(root) {
       const shared = packages.map((name) => path.join(root, 'packages', name, 'dist'));
       page.onResolve({ filter: /./ }, ({ path: name, resolveDir }) => {
         if (!shared.some((folder) => resolveDir.startsWith(folder))) return undefined;
-        if (name.startsWith('@tdnode/')) return undefined;
+        if (name.startsWith('@tdnode/') || name.startsWith('@exodus/bytes/')) return undefined;
         if (!name.startsWith('.')) return { external: true, sideEffects: false };
         return { path: path.join(resolveDir, name), sideEffects: false };
       });

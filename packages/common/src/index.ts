@@ -172,9 +172,7 @@ export {
   decodeText,
   decodeTextStream,
   encodingName,
-  hasInvalidBytes,
 } from './text/decode.ts';
-export type { DecodeOptions } from './text/decode.ts';
 export {
   likeLiteralOf,
   matchesLike,

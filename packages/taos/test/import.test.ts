@@ -247,13 +247,13 @@ test('insert into a supertable names the child table in each row', async () => {
   expect(await rows('select count(*) from csv.m')).toEqual([[5]]);
 });
 
-test('scripts: UTF-16, CR, named encodings, and invalid bytes only in comments', async () => {
+test('scripts: UTF-16, CR, named encodings, and invalid bytes', async () => {
   await post('create table csv.texts (ts timestamp, s nchar(9))');
   const insert = (ts: number) => `insert into csv.texts values (${ts}, '`;
   const gbk = save('gbk.sql', '-- ', GBK, `\n${insert(1)}a');\n${insert(2)}`, GBK, "');\n");
   const refused = await user.run(['-f', gbk]);
-  expect(refused.err).toContain('gbk.sql: line 3 is not valid UTF-8');
-  expect(await rows('select s from csv.texts')).toEqual([['a']]);
+  expect(refused.err).toContain('gbk.sql: line 1 is not valid UTF-8');
+  expect(await rows('select s from csv.texts')).toEqual([]);
   const wide = save(
     'wide.sql',
     Buffer.from(

@@ -44,7 +44,7 @@ function jobOf(command: Extract<Command, { readonly kind: 'file' | 'job' }>): Jo
   const { file, overrides, encoding } = command;
   const zone = timeZone(new Intl.DateTimeFormat().resolvedOptions().timeZone);
   const context = { nowMs: Date.now(), zone };
-  const { job, unknownKeys } = jobFile(readText(file, { encoding }), file, { overrides, context });
+  const { job, unknownKeys } = jobFile(readText(file, encoding), file, { overrides, context });
   for (const key of unknownKeys) process.stderr.write(`taosdemo: ${key} is ignored\n`);
   return job;
 }

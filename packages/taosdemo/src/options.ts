@@ -131,7 +131,7 @@ export const program = {
     script: { flags: '-s <file>', help: 'run the statements in a file instead' },
     encoding: {
       flags: '--encoding <name>',
-      help: 'encoding of the file of -f or -s, such as gbk (default: UTF-8 or UTF-16)',
+      help: 'encoding of the file of -f or -s, such as gbk (default: UTF-8)',
     },
     resultFile: {
       flags: '-o <file>',

@@ -1,6 +1,6 @@
 /** Reads the files that a job names. */
 import { readFileSync } from 'node:fs';
-import { TextEncodingError, decodeText, type DecodeOptions } from '@tdnode/common';
+import { TextEncodingError, decodeText } from '@tdnode/common';
 import { JobError } from './job-error.ts';
 
 /** The bytes of a file; throws JobError. */
@@ -12,19 +12,14 @@ export function readBytes(file: string): Uint8Array {
   }
 }
 
-/** The text of a file in UTF-8 or UTF-16, or in the named encoding; throws JobError. */
-export function readText(file: string, options: DecodeOptions): string {
+/** The text of a file in UTF-8, or in the encoding that is named or marked; throws JobError. */
+export function readText(file: string, encoding: string | undefined): string {
   try {
-    return decodeText(readBytes(file), options);
+    return decodeText(readBytes(file), encoding);
   } catch (error) {
     if (!(error instanceof TextEncodingError)) throw error;
-    throw encodingError(file, error.message);
+    throw new JobError(
+      `${file}: ${error.message}; save the file as UTF-8, or name its encoding, such as --encoding gbk`,
+    );
   }
-}
-
-/** The error for a file that is not in the expected encoding. */
-export function encodingError(file: string, problem: string): JobError {
-  return new JobError(
-    `${file}: ${problem}; save the file as UTF-8, or name its encoding, such as --encoding gbk`,
-  );
 }

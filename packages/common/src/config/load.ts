@@ -11,7 +11,7 @@
  * If a name is repeated, the last valid line wins. The exceptions are `dataDir`, whose lines are
  * also returned as a list, and remotes (remotes.ts), whose lines accumulate.
  */
-import { TextEncodingError, decodeText, hasInvalidBytes } from '../text/decode.ts';
+import { TextEncodingError, decodeLossily } from '../text/decode.ts';
 import { COMPATIBLE_DEFAULTS, compatibilityOf } from './compatibility.ts';
 import type { HostDefaults } from './host.ts';
 import { splitLine, splitPlainLine, type ConfigLine } from './line.ts';
@@ -144,17 +144,15 @@ export function formatProblem(problem: ConfigProblem): string {
 }
 
 /**
- * Decodes the file. If it is not UTF-8 outside its comments, its own `charset` line names the
- * encoding.
+ * Decodes the file. If it is not UTF-8 outside its comments, its byte order mark or its own `charset`
+ * line names the encoding. Invalid bytes become U+FFFD, which `readValue` refuses.
  */
 function decodeConfig(bytes: Uint8Array): string {
-  const text = decodeText(bytes, { marksInvalid: true });
+  const text = new TextDecoder().decode(bytes);
   const lines = text.split(/[\r\n]/).flatMap((line) => splitLine(line) ?? []);
-  if (!lines.some(({ name, words }) => [name, ...words].some(hasInvalidBytes))) return text;
+  if (!lines.some(({ name, words }) => /[\0\ufffd]/.test(name + words.join()))) return text;
   const charset = lines.findLast(({ name }) => name.toLowerCase() === 'charset')?.words[0];
-  return charset === undefined
-    ? text
-    : decodeText(bytes, { encoding: charset, marksInvalid: true });
+  return decodeLossily(bytes, charset);
 }
 
 function dataDirOf(

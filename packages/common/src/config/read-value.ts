@@ -1,5 +1,4 @@
 /** Reads the words after a parameter's name as its value. No word is dropped without a finding. */
-import { hasInvalidBytes } from '../text/decode.ts';
 import type { ConfigLine } from './line.ts';
 import type { NumberParameter, Parameter, ParameterName, TextParameter } from './parameters.ts';
 import { hasFlag, parameters } from './parameters.ts';
@@ -12,6 +11,9 @@ export interface Reading {
   readonly value?: string | number;
   readonly finding?: Finding;
 }
+
+const NOT_UTF8 =
+  'is not valid UTF-8; save the file as UTF-8, or name its encoding in a line such as "charset GBK"';
 
 /** What TDengine allows after a value: a tier and a primary flag, and a label such as `(CST, +0800)`. */
 const SUFFIXES: Partial<Record<ParameterName, { pattern: RegExp; hint: string }>> = {
@@ -34,6 +36,7 @@ export function readValue(name: ParameterName, line: ConfigLine, before: string 
   // Where a value has several parts, they may be quoted together, as a container's variables are.
   const parts = line.words.join(' ').trim().split(/\s+/u);
   if (isRemoteParameter(name)) {
+    if (parts.some((part) => part.includes('\ufffd'))) return error(NOT_UTF8);
     const words = line.words.length === 1 ? parts : line.words;
     const outcome = withRemote(name, String(before), { ...line, words });
     return 'problem' in outcome ? error(outcome.problem) : outcome;
@@ -41,11 +44,7 @@ export function readValue(name: ParameterName, line: ConfigLine, before: string 
   if (hasFlag(name, 'fixed'))
     return warning('is fixed at build time and cannot be set, the line is ignored');
   if (parts[0] === '') return warning('no value, the line is ignored');
-  if (hasInvalidBytes(line.words[0]!) && !hasFlag(name, 'unused')) {
-    return error(
-      'is not valid UTF-8; save the file as UTF-8, or name its encoding in a line such as "charset GBK"',
-    );
-  }
+  if (line.words[0]!.includes('\ufffd') && !hasFlag(name, 'unused')) return error(NOT_UTF8);
   if (row.kind === 'number') return readNumber(name, row, parts);
   // Spaces beside the commas of a list belong to its value.
   if (name === 'defaultPasswordFrom')

@@ -38,7 +38,7 @@ export async function* pointBatches(
 ): AsyncGenerator<string[]> {
   let batch: string[] = [];
   let rest = '';
-  for await (const piece of decodeTextStream(chunks, { encoding })) {
+  for await (const piece of decodeTextStream(chunks, encoding)) {
     const lines = (rest + piece).split(/\r?\n/u);
     rest = lines.pop()!;
     for (const line of lines.filter(isPoint)) {

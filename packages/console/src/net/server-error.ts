@@ -1,5 +1,5 @@
 /** Error responses of the server. */
-import { ErrorCode } from '@tdnode/common';
+import { ErrorCode, TextEncodingError } from '@tdnode/common';
 
 /** An error response: TDengine's code and message, and TDnode's detail. */
 export class ServerError extends Error {
@@ -63,5 +63,7 @@ export async function serverErrorOf(response: Response): Promise<ServerError> {
 export function errorMessageOf(error: unknown): string {
   if (error instanceof ServerError)
     return error.detail === '' ? error.message : `${error.message}: ${error.detail}`;
+  if (error instanceof TextEncodingError)
+    return `${error.message}; save the file as UTF-8, or set the option encoding, such as gbk or windows-1252`;
   return error instanceof Error ? error.message : String(error);
 }

@@ -1,27 +1,26 @@
 /** The text of a file. */
-import { TextEncodingError, TextStreamDecoder, hasInvalidBytes } from '@tdnode/common';
+import { TextEncodingError, TextStreamDecoder } from '@tdnode/common';
 import { ImportError } from '../import-error.ts';
 import type { ByteStream } from './byte-stream.ts';
 
 /** The error for a file that is not in the expected encoding. */
-export function encodingError(problem: string): ImportError {
+export function encodingError(cause: TextEncodingError): ImportError {
   const remedy =
     "save the file as UTF-8, or name its encoding, such as encoding='gbk' or encoding='windows-1252'";
-  return new ImportError(`${problem}; ${remedy}`);
+  return new ImportError(`${cause.message}; ${remedy}`, { cause });
 }
 
-/** Decodes a stream piece by piece. Bytes that are not UTF-8 are marked, since they may be in a comment. */
+/** Decodes a stream piece by piece. */
 export class TextInput {
   readonly bytes: ByteStream;
   readonly decoder: TextStreamDecoder;
   isAtEnd = false;
-  hasInvalidBytes = false;
   /** The number of the sample's first line. */
   firstLine = 1;
 
   constructor(bytes: ByteStream, encoding?: string) {
     this.bytes = bytes;
-    this.decoder = new TextStreamDecoder({ encoding, marksInvalid: true });
+    this.decoder = new TextStreamDecoder(encoding);
   }
 
   /** The beginning of the text, with `length` characters after its first `skip` lines. Those are left out if they end in LF. */
@@ -46,10 +45,9 @@ export class TextInput {
       try {
         text += chunk === undefined ? this.decoder.end() : this.decoder.push(chunk);
       } catch (error) {
-        throw error instanceof TextEncodingError ? encodingError(error.message) : error;
+        throw error instanceof TextEncodingError ? encodingError(error) : error;
       }
     }
-    this.hasInvalidBytes ||= hasInvalidBytes(text);
     return text;
   }
 }

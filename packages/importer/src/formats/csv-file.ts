@@ -1,5 +1,4 @@
-import { hasInvalidBytes } from '@tdnode/common';
-import { encodingError, type TextInput } from '../bytes/text-input.ts';
+import type { TextInput } from '../bytes/text-input.ts';
 import type { ImportOptions } from '../options.ts';
 import { DataRows } from '../read/data-rows.ts';
 import { detectDialect } from '../read/dialect.ts';
@@ -29,7 +28,7 @@ export class CsvFile implements TableFile {
     const records = this.#recordsOf(text);
     this.#rows = new DataRows(records, options, names);
     this.layout = this.#rows.layout;
-    this.sample = this.#rowsOf(records);
+    this.sample = this.#rows.among(records);
     this.separator = this.#dialect.separator;
     this.hasSqlLiterals = this.#reader.singleQuoted >= this.sample.length;
   }
@@ -43,7 +42,7 @@ export class CsvFile implements TableFile {
   }
 
   async next(): Promise<CsvRecord[]> {
-    return this.#rowsOf(this.#recordsOf(await this.#input.next()));
+    return this.#rows.among(this.#recordsOf(await this.#input.next()));
   }
 
   notes(rows: number): string[] {
@@ -73,17 +72,5 @@ export class CsvFile implements TableFile {
   #recordsOf(text: string): CsvRecord[] {
     const records = this.#reader.push(text);
     return this.isAtEnd ? [...records, ...this.#reader.end()] : records;
-  }
-
-  #rowsOf(records: readonly CsvRecord[]): CsvRecord[] {
-    const rows = this.#rows.among(records);
-    if (!this.#input.hasInvalidBytes) return rows;
-    // The file is not UTF-8. If no row has the invalid bytes, any other non-ASCII text was decoded
-    // only by chance, and is refused too.
-    const suspect =
-      rows.find(({ fields }) => hasInvalidBytes(fields.join())) ??
-      rows.find(({ fields }) => /\P{ASCII}/u.test(fields.join()));
-    if (suspect !== undefined) throw encodingError(`line ${suspect.line} is not valid UTF-8`);
-    return rows;
   }
 }

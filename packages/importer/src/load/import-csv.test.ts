@@ -106,6 +106,8 @@ test.each<[string, Record<string, string>, string]>([
 test.each<[string | Uint8Array, RegExp, Setup?]>([
   ['01/02/2024,1,a', /line 1.*"01\/02\/2024" is ambiguous.*date_order='dmy' or date_order='mdy'/],
   [`${T};1,234;a`, /"1,234" is ambiguous.*decimal=/],
+  [Buffer.from(`ts,v (°C),s\n${T},1,a`, 'latin1'), /line 1 is not valid UTF-8.*encoding='gbk'/],
+  [Buffer.from(`ts,v,s\n${T},1,a`, 'utf16le'), /NUL.*utf-16le.*name its encoding/],
   [Buffer.from(`ts,v,s\n${T},1,é`, 'latin1'), /line 2 is not valid UTF-8.*encoding='gbk'/],
   [`ts,s,other\n${T},a,1`, /header names other.*ignore='other'/],
   [`${T},1`, /no header and 2 fields/],
@@ -129,10 +131,6 @@ test.each<[string | Uint8Array, RegExp, Setup?]>([
     expect(statements).toEqual([]);
   },
 );
-
-test('a header in another encoding does no harm to ASCII rows', async () => {
-  expect((await load(Buffer.from(`ts,v (°C),s\n${T},1,a`, 'latin1'))).rows).toBe(`(${MS},1,'a')`);
-});
 
 test('a column list goes by position, and a first row that begins with text stays', async () => {
   const { rows } = await load(`#1,${T}\nfan,${MS + 1}`, { columns: ['s', 'ts'] });

@@ -93,10 +93,10 @@ function decoded(
   { encoding }: ImportOptions,
 ): { text: string; hasBom: boolean } {
   try {
-    const decoder = new TextStreamDecoder({ encoding });
+    const decoder = new TextStreamDecoder(encoding);
     return { text: decoder.push(bytes) + decoder.end(), hasBom: decoder.hasBom };
   } catch (error) {
-    throw error instanceof TextEncodingError ? encodingError(error.message) : error;
+    throw error instanceof TextEncodingError ? encodingError(error) : error;
   }
 }
 

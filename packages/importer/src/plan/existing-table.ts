@@ -1,5 +1,4 @@
 /** Matches the columns of a file to those of an existing table: by name if the header has any of its names, else by position. */
-import { hasInvalidBytes } from '@tdnode/common';
 import { ImportError, shown, shownList } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import type { TableFile } from '../read/table-file.ts';
@@ -363,10 +362,6 @@ function mismatch(
     );
   }
   const remedies = `skip them with ignore='${names}', or list the table's columns in the file's order, as in insert into t (ts, a) file …`;
-  if (unknown.some(({ heading }) => hasInvalidBytes(heading)))
-    return new ImportError(
-      `the header is not valid UTF-8, so ${names} cannot be found among the table's columns ${expected}; set encoding, such as encoding='windows-1252' or 'gbk', or ${remedies}`,
-    );
   if (unknown.every(({ heading }) => heading === ''))
     return new ImportError(
       `the header has no names for ${names}, so they fit none of the table's columns ${expected}; ${remedies}`,

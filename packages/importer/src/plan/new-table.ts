@@ -1,7 +1,6 @@
 /** Derives a table from the profile of a whole file. */
-import { hasInvalidBytes, type Precision } from '@tdnode/common';
+import type { Precision } from '@tdnode/common';
 import { quoteName } from '@tdnode/sql';
-import { encodingError } from '../bytes/text-input.ts';
 import { ImportError, shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import type { TableFile } from '../read/table-file.ts';
@@ -32,8 +31,6 @@ export function deriveColumns(
   options: ImportOptions,
   notes: string[],
 ): Binding[] {
-  if (all.some(({ heading }) => hasInvalidBytes(heading)))
-    throw encodingError('the header is not valid UTF-8');
   const columns = usedColumns(all, options);
   const tags = new Set(options.tags?.map((name) => columnNamed(columns, name, 'tags')));
   const nameSource = tbnameColumn(columns, options);

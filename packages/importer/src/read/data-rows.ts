@@ -1,4 +1,3 @@
-import { hasInvalidBytes } from '@tdnode/common';
 import { ImportError, shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import { zoneInTitle } from '../time/header-hints.ts';
@@ -181,10 +180,6 @@ function layoutNotes({ skippedLines, header, keyColumn }: Layout): string[] {
       `${lines} neither the header nor data, and skipped; the options skip and header override this`,
     );
   }
-  if (header !== undefined && hasInvalidBytes(header.fields.join()))
-    notes.push(
-      'the header is not valid UTF-8, so some names cannot be compared; the option encoding decodes it',
-    );
   if (
     header?.fields.some((field, i) => i !== keyColumn && /^[+-]?[\d.]+$/.test(field ?? '')) === true
   )

@@ -56,7 +56,7 @@ export const program = {
     },
     encoding: {
       flags: '--encoding <name>',
-      help: 'encoding of scripts and CSV files, such as gbk (default: UTF-8 or UTF-16)',
+      help: 'encoding of scripts and CSV files, such as gbk (default: UTF-8)',
     },
     netRole: {
       flags: '-n, --netrole <role>',

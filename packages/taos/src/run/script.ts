@@ -1,7 +1,7 @@
 /**
  * Runs statements from a text stream: files given to `source` and `-f`, and piped standard input.
  */
-import { TextEncodingError, decodeTextStream, encodingName, hasInvalidBytes } from '@tdnode/common';
+import { TextEncodingError, decodeTextStream } from '@tdnode/common';
 import { masked } from '@tdnode/sql';
 import { fromDump, isDumpedStatement, withoutKeepTiers } from '../statement/dumped-text.ts';
 import { LineJoiner } from '../statement/line-joiner.ts';
@@ -37,7 +37,7 @@ export interface Runner {
   run(statement: string): Promise<Outcome>;
 }
 
-/** Decodes a script and runs it. It ends at the first statement that is not in the expected encoding. */
+/** Decodes a script and runs it. It ends before the first chunk that is not in the expected encoding. */
 export async function runEncodedScript(
   open: () => AsyncIterable<Uint8Array>,
   runner: Runner,
@@ -45,12 +45,7 @@ export async function runEncodedScript(
 ): Promise<Outcome> {
   const { screen, file, encoding } = options;
   try {
-    const named = encoding === undefined ? undefined : encodingName(encoding);
-    return await runScript(
-      decodeTextStream(open(), { encoding: named, marksInvalid: true }),
-      runner,
-      options,
-    );
+    return await runScript(decodeTextStream(open(), encoding), runner, options);
   } catch (error) {
     if (!(error instanceof TextEncodingError)) throw error;
     const remedy =
@@ -73,8 +68,6 @@ export async function runScript(
   const joiner = new LineJoiner('file');
   let worst: Outcome = 'ok';
   let lineNumber = 0;
-  /** The last line with invalid bytes; 0 while there is none. */
-  let invalidLine = 0;
   const note = (message: string): void =>
     screen.warn(`NOTE: line ${lineNumber} of ${file}: ${message}\n`);
   let hasDumped = false;
@@ -87,8 +80,6 @@ export async function runScript(
   };
   const runAll = async (statements: readonly string[]): Promise<boolean> => {
     for (const statement of statements) {
-      if (invalidLine > 0 && isMisdecoded(statement))
-        throw new TextEncodingError(`line ${invalidLine} is not valid UTF-8`);
       if (options.isEchoed) await screen.write(`${PROMPT}${statement.trim()};\n`);
       const outcome = await runner.run(toSql(statement));
       if (outcome === 'failed' && options.isDump === true)
@@ -101,20 +92,10 @@ export async function runScript(
   };
   for await (const line of linesOf(text)) {
     lineNumber++;
-    if (hasInvalidBytes(line)) invalidLine = lineNumber;
     if (!(await runAll(joiner.add(line)))) return worst;
   }
   await runAll(joiner.finish());
   return worst;
-}
-
-/** For a script with invalid bytes, which do no harm in comments. Two bytes of another encoding can be valid UTF-8 by chance. */
-function isMisdecoded(statement: string): boolean {
-  const { mask } = masked(statement);
-  const code = statement.replaceAll(/[^\0-\x7f]/g, (unit, at: number) =>
-    mask[at] === ' ' ? '' : unit,
-  ); // oxlint-disable-line no-control-regex
-  return hasInvalidBytes(code) || (/[\u0080-\u07ff]/.test(code) && !/[\u0800-\uffff]/.test(code));
 }
 
 /** Splits text into lines at LF or CRLF, or at CR if the first line ends with that. */

@@ -3,7 +3,7 @@
  * writes as `\xNN` the non-ASCII bytes of a BINARY and the characters U+0080 to U+00FF of an NCHAR. Other scripts have no such escapes,
  * so that `'c:\temp'` is a path.
  */
-import { TextEncodingError, decodeText, hasInvalidBytes } from '@tdnode/common';
+import { TextEncodingError, decodeText } from '@tdnode/common';
 import { isClosed } from '@tdnode/sql';
 
 /** An insert exactly as taosdump writes it: with a numeric time, and a space before the semicolon. */
@@ -19,6 +19,8 @@ const STRING = /'[^'\\]*(?:\\[^][^'\\]*)*'?|"[^"\\]*(?:\\[^][^"\\]*)*"?/g;
 /** A whole string that spells bytes for VARBINARY, such as `'\x7f8290'`. A dump has a `\x` before each byte. */
 const VARBINARY = /'\\x(?:[\da-f]{2})+'/gi;
 const CONTROLS: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
+/** Keeps a value from being taken for a file's first line, in which a byte order mark or a NUL is special. */
+const VALUE_PREFIX = '\n ';
 
 /**
  * Whether a statement of a renamed or piped file comes from taosdump. `\xNN` alone does not show
@@ -70,11 +72,9 @@ export function fromDump(sql: string, encoding?: string): string {
 
 /** `\xc3\xa9` is `é`. Undefined if the bytes are not text, as `\xe9`, which is that letter in an NCHAR. */
 function textOfBytes(latin1: string, encoding: string | undefined): string | undefined {
-  // The leading space keeps the value from being taken for a byte order mark.
-  const bytes = Buffer.from(` ${latin1}`, 'latin1');
+  const bytes = Buffer.from(VALUE_PREFIX + latin1, 'latin1');
   try {
-    const text = decodeText(bytes, { encoding: encoding ?? 'utf-8', marksInvalid: true });
-    return hasInvalidBytes(text) ? undefined : text.slice(1);
+    return decodeText(bytes, encoding).slice(VALUE_PREFIX.length);
   } catch (error) {
     if (error instanceof TextEncodingError) return undefined;
     throw error;

@@ -50,7 +50,7 @@ test('a file with devices gets tags and types from the preview', async () => {
   await page
     .locator('input[type=file]')
     .setInputFiles({ name: 'm.csv', mimeType: 'text/csv', buffer });
-  await page.getByText('line 2 is not valid UTF-8').waitFor();
+  await page.getByText('line 1 is not valid UTF-8').waitFor();
   await page.locator('input[name=encoding]').fill('windows-1252');
   await page.getByText('an earlier row has the same table and time').waitFor();
   await page.getByLabel('Type of v').fill('float');

@@ -1,7 +1,7 @@
-import { TaosError, hasInvalidBytes } from '@tdnode/common';
+import { TaosError } from '@tdnode/common';
 import type { ScriptJob } from '../job.ts';
 import { JobError } from '../job-error.ts';
-import { encodingError, readText } from '../read-file.ts';
+import { readText } from '../read-file.ts';
 import type { Run } from './run.ts';
 
 /** `-s file`: runs and times the statements of a file in order. Throws at the first that fails. */
@@ -11,10 +11,7 @@ export async function runScriptJob(
 ): Promise<void> {
   const { transports, terminal, stop } = run;
   const transport = transports.get('taosc');
-  // Invalid bytes do no harm in comment lines.
-  const statements = statementsOf(readText(file, { encoding, marksInvalid: true }));
-  const invalid = statements.find(({ text }) => hasInvalidBytes(text));
-  if (invalid !== undefined) throw encodingError(file, `line ${invalid.line} is not valid UTF-8`);
+  const statements = statementsOf(readText(file, encoding));
   for (const { text, line } of statements) {
     if (stop.isRequested) return;
     const started = performance.now();

@@ -81,7 +81,7 @@ async function lineProtocolTimes(job: ImportJob): Promise<PointTimes | undefined
   const { encoding, time_unit: unit } = job.options;
   try {
     const head = await content.bytes.peek(HEAD_BYTES);
-    const text = new TextStreamDecoder({ encoding, marksInvalid: true }).push(head);
+    const text = new TextStreamDecoder(encoding).push(head);
     if (!isLineProtocol(text) || isJson(text)) return undefined;
     const first = await pointBatches(content.bytes, encoding).next();
     return first.done === true ? undefined : pointTimes(first.value, unit);

@@ -1,6 +1,5 @@
-import { hasInvalidBytes } from '@tdnode/common';
 import type * as LosslessJson from 'lossless-json';
-import { encodingError, type TextInput } from '../../bytes/text-input.ts';
+import type { TextInput } from '../../bytes/text-input.ts';
 import { ImportError, shown } from '../../import-error.ts';
 import { layoutOfNames, type Layout } from '../../read/layout.ts';
 import {
@@ -91,8 +90,6 @@ export class JsonFile implements TableFile {
   }
 
   #parse({ text, line }: JsonText): Members | CsvRecord {
-    if (this.#input.hasInvalidBytes && hasInvalidBytes(text))
-      throw encodingError(`line ${line} is not valid UTF-8`);
     if (!text.startsWith('{'))
       return brokenRecord(
         line,

@@ -1,7 +1,8 @@
 /** Streams the XML of a workbook's parts through saxen. */
+import { TextEncodingError } from '@tdnode/common';
 import { TextInput } from '../../bytes/text-input.ts';
 import type { ZipArchive } from '../../bytes/zip-archive.ts';
-import { damagedFile } from '../../import-error.ts';
+import { ImportError, damagedFile } from '../../import-error.ts';
 import { MAX_RECORD_LENGTH } from '../../read/record-reader.ts';
 
 /** An element's attributes, whose entities are not decoded. */
@@ -58,7 +59,6 @@ export async function openPart(
   async function advance(): Promise<void> {
     try {
       const piece = await input.next();
-      if (input.hasInvalidBytes) throw new Error(`${name} is not valid UTF-8`);
       lengthSinceTag += piece.length;
       parser.write(piece);
       if (lengthSinceTag > MAX_RECORD_LENGTH)
@@ -66,6 +66,9 @@ export async function openPart(
       if (input.isAtEnd && depth > 0) throw new Error(`${name} ends too early`);
       if (input.isAtEnd) parser.end();
     } catch (error) {
+      // The option `encoding`, which the input's error suggests, does not apply to a workbook.
+      if (error instanceof ImportError && error.cause instanceof TextEncodingError)
+        throw damagedFile('workbook', `${name}: ${error.cause.message}`);
       throw damagedFile('workbook', error);
     }
   }
