@@ -126,7 +126,7 @@ export class Coordinator implements DataService {
     return this.#logins.admitDefaultPassword(source);
   }
 
-  scramChallenge(user: string, client: LoginClient): Promise<ScramChallenge | undefined> {
+  scramChallenge(user: string, client: LoginClient): Promise<ScramChallenge> {
     return this.#logins.scramChallenge(user, client);
   }
 

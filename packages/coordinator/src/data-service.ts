@@ -50,8 +50,8 @@ export type WriteContext = Pick<RequestContext, 'user' | 'missingHistory'> &
 
 /** Each call checks the user's rights and throws TaosError. */
 export interface DataService extends SqlService {
-  /** Starts a SCRAM login. Undefined until the cluster has the feature level for it. */
-  scramChallenge(user: string, client: LoginClient): Promise<ScramChallenge | undefined>;
+  /** Starts a SCRAM login. */
+  scramChallenge(user: string, client: LoginClient): Promise<ScramChallenge>;
   /** Like `authenticate`, for the proof that ends a SCRAM login. */
   authenticateScram(proof: ScramProof, client: LoginClient): Promise<ScramLogin>;
   /** Whether the user's credentials are known to be unchanged. If false, authenticate again. */

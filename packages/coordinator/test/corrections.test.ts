@@ -170,9 +170,6 @@ test('a statement that is refused changes nothing', async () => {
   expect(await runner(server.coordinator, 3)('delete from m where s < 5')).toBe(0);
   expect(await runner(server.coordinator, 3)('delete from m where s = 0')).toBe(0);
   expect(await runner(server.coordinator, 3)('delete from m where s not in (0) and v = 0')).toBe(0);
-  await expect(
-    runner(server.newCoordinator({ featureLevel: () => 36 }))('delete from m where v = 1'),
-  ).rejects.toMatchObject({ detail: expect.stringContaining('37') });
   await run("create user w pass 'secret'");
   await run('revoke all on *.* from w');
   await run('grant write on d.* to w');

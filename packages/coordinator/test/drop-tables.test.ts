@@ -87,8 +87,8 @@ test('the undo brings all rows back although the sender went on, through another
   expect([await count(), (await root.run('show tables')).length]).toEqual([1205, 603]);
 });
 
-test('during an upgrade, the undo warns of a series that has got a second table', async () => {
-  const { root, south } = await open(1, { level: Level.mergedSuccessors - 1, dnodes: 2 });
+test('at level 40, the undo warns of a series that has got a second table', async () => {
+  const { root, south } = await open(1, { level: Level.exactMerges - 1, dnodes: 2 });
   const longest = 'x'.repeat(192);
   const create = `create table ${longest} using m tags ('south', 'x')`;
   await root.run("create table mill using m tags ('south', 'mill')", create, DROP, create);
@@ -215,15 +215,12 @@ test("InfluxQL's drop series and PostgreSQL's clients use it", async () => {
   expect(await listed()).toMatchObject([{ tables: 2 }, { tables: 1 }, { tables: 4 }]);
 });
 
-test.each([
-  [{ level: Level.batchedDrops - 1, dnodes: 2 }, 'only undrop', 2],
-  [{ settings: { dropGrace: 0 } }, 'dropGrace is 0', 0],
-])('it runs with %j, and warns', async (options, warning, entries) => {
-  const { root, count, listed } = await open(2, options);
+test('it runs with dropGrace 0, and warns', async () => {
+  const { root, count, listed } = await open(2, { settings: { dropGrace: 0 } });
   expect((await root.run(`explain ${DROP}`))[0]!.at(-1)).toBe(2);
   expect(await root.ask(DROP)).toMatchObject({
     rows: [[2]],
-    warning: expect.stringContaining(warning),
+    warning: expect.stringContaining('dropGrace is 0'),
   });
-  expect([await count(), (await listed()).length]).toEqual([3, entries]);
+  expect([await count(), await listed()]).toEqual([3, []]);
 });

@@ -1,6 +1,6 @@
 /** Writes with repeated timestamps, compared with a map of rows that resolves each as it arrives. */
 import { ErrorCode, SqlType, f64Vector, type SqlDialect } from '@tdnode/common';
-import { Level, type RowSet } from '@tdnode/contracts';
+import type { RowSet } from '@tdnode/contracts';
 import { DirectServer } from '@tdnode/testcluster';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import * as fc from 'fast-check';
@@ -236,18 +236,5 @@ test('overwriting wide rows is limited per write, and insert … select stays wi
   );
   await server.sql('insert or replace into wide (ts, a) select ts, a from t1');
   expect(await server.sql('select count(a), count(s) from wide')).toEqual([[2200, 2200]]);
-  await server.close();
-});
-
-test('below its level, a rule is refused and NULL erases nothing', async () => {
-  const server = await open(2);
-  const older = { coordinator: server.newCoordinator({ featureLevel: () => Level.base }) };
-  await run(older, `insert into t1 (ts, a) values (${NOW}, 7)`, 3);
-  await run(older, `insert into t1 (ts, a) values (${NOW}, null)`, 3);
-  for (const rows of [`values (${NOW}, 8)`, 'select ts, 8 from t1'])
-    await expect(run(older, `insert or replace into t1 (ts, a) ${rows}`)).rejects.toMatchObject({
-      code: ErrorCode.COM_OPS_NOT_SUPPORT,
-    });
-  expect(await server.sql('select a from t1')).toEqual([[7]]);
   await server.close();
 });

@@ -348,15 +348,11 @@ describe("a view with its reader's rights", () => {
     expect(await user.code('select v from own')).toBe(NO_TABLE);
   });
 
-  test('is refused during an upgrade, unlike the default', async () => {
-    const old = await startDnode({ maxFeatureLevel: 38 });
-    const login = new Login(old, 'root');
-    await login.run('create database d', 'create view one sql security definer as select 1');
-    expect(await login.run('show create view one')).toEqual([
+  test('is shown without the clause if it is the default', async () => {
+    await root.run('create view one sql security definer as select 1');
+    expect(await root.run('show create view one')).toEqual([
       ['one', 'create view d.one as select 1'],
     ]);
-    const { error } = await login.ask('create view two sql security invoker as select 1');
-    expect(error).toContain('feature level 39');
   });
 });
 
@@ -701,21 +697,6 @@ describe('a grant', () => {
     await userWith(`read on ${NORTH}`);
     const { warning } = await root.ask(`grant ${grant} to u`);
     expect(warning).toEqual(words === undefined ? '' : expect.stringContaining(words));
-  });
-
-  test('on a table is refused until every dnode can enforce it', async () => {
-    const old = new Login((await startCluster({ level: 37 })).first, 'root');
-    await old.run(
-      'create database d',
-      'create table t (ts timestamp, v int)',
-      "create user u pass 'x' privilege none",
-    );
-    for (const text of [
-      'grant read on d.t to u',
-      'grant insert on d.* to u',
-      'create token t from user u for read',
-    ])
-      expect((await old.ask(text)).error, text).toMatch(/level|upgrade/u);
   });
 });
 

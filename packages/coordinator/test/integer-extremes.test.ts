@@ -1,6 +1,5 @@
 /** Integers of up to 32 bits have their whole range. The oracle is a twin whose columns have 64 bits. */
 import { errorMessageOf, type SqlDialect } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
 import { DirectServer, copyFiles } from '@tdnode/testcluster';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import * as fc from 'fast-check';
@@ -164,24 +163,6 @@ test.each(TYPES)(
     ]);
   },
 );
-
-test('they are refused while a dnode may be of an earlier release', async () => {
-  const { server, run, refusal, rowsOf } = await open({
-    maxFeatureLevel: Level.integerExtremes - 1,
-  });
-  await run('create database d');
-  await run('create table m (ts timestamp, v tinyint) tags (k binary(1))');
-  await run(`insert into t using m tags ('1') values (${NOW}, 1)`);
-  expect(await refusal(`insert into t values (${NOW + 1}, -128)`)).toContain('overflow');
-  expect(await refusal('update t set v = -128 where v = 1')).toContain('feature level 38');
-  expect(await refusal('insert into t select ts + 1s, v - 129 from t')).toContain(
-    'feature level 38',
-  );
-  await expect(
-    server.writeLines(`m,k=1 v=-128i ${NOW + 2}\nm,k=1 v=2i ${NOW + 3}`),
-  ).rejects.toThrow('field "v" takes -128 once the cluster has feature level 38');
-  expect(await rowsOf('select v from m order by ts')).toEqual([[1], [2]]);
-});
 
 test('the absolute value of the least integer is an error that names the remedy', async () => {
   const { server, run, rowsOf } = await open();

@@ -1,5 +1,4 @@
 /** `schema_lock`, by which only a user's own `alter` changes a supertable. */
-import { Level } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { withBackups } from '../../pipes/test/pair.ts';
 import { STALE } from '../../protocols/test/protocol-client.ts';
@@ -91,11 +90,10 @@ test('the lock outlasts restarts, renames, undrops and restores', async () => {
   expect(await root.names('show d.schema_locks')).toEqual(['m', 'old', 'saved']);
 });
 
-test('slips, and a cluster that is not upgraded', async () => {
-  const { root, south } = await openService({ level: Level.schemaLocks - 1 });
+test('slips', async () => {
+  const { root, south } = await openService();
   await root.run("create table c using m tags ('a', 'b')", 'alter table m schema_lock 0');
   for (const [text, error] of [
-    ['alter table m schema_lock 1', 'schema_lock needs feature level'],
     ['alter table m schema_lock on', '0 or 1'],
     ['alter table m lock', 'schema_lock'],
     ['alter table c schema_lock 1', 'only a supertable'],

@@ -39,16 +39,6 @@ test('a dropped database is an error, and not one without tables', async () => {
   });
 });
 
-test('during an upgrade, a point is not written into another table that has its name', async () => {
-  const { server } = await open({ maxFeatureLevel: 35 });
-  await server.writeLines('p,k=1 v=1i');
-  const name = `\`${String(await server.sql('select tbname from p'))}\``;
-  await server.sql(`drop table ${name}`);
-  await server.sql(`create table ${name} using m tags (3)`);
-  await expect(server.writeLines('p,k=1 v=2i')).rejects.toThrow('is not a child table of "p"');
-  expect(await server.sql(`select v from ${name}`)).toEqual([]);
-});
-
 async function openAccess() {
   const { server } = await open();
   const access = await TableAccess.open('d', { user: 'root' }, server.environment);

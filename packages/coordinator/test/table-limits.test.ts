@@ -1,6 +1,5 @@
 /** `max_tables`, `show user usage`, and the rows that a writer's rights refuse. */
 import { ErrorCode, stateSupertableName, stateTableName } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
 import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect } from '../../client/src/api/connect.ts';
@@ -145,13 +144,6 @@ test('slips', async () => {
   expect((await root.ask('alter user root max_tables 1')).error).toContain('root cannot have');
   const { warning } = await root.ask("create user u pass 'p' max_tables 0 privilege none");
   expect(warning).toContain('for no limit, write: max_tables none');
-});
-
-test('a cluster that is not upgraded takes no limit', async () => {
-  const { root, south } = await openService({ level: Level.userUsage - 1, dnodes: 2 });
-  for (const text of ['alter user south max_tables 1', 'show user usage'])
-    expect((await root.ask(text)).error).toContain('needs feature level');
-  expect(await sendMeters(south, 3)).toEqual([]);
 });
 
 test('a dnode without memory refuses new series and tables, and stores the rows of the others', async () => {

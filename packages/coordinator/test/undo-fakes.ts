@@ -10,7 +10,6 @@ import {
   type UserRights,
 } from '@tdnode/common';
 import {
-  Level,
   decodeChanges,
   type RowSet,
   type RowsWritten,
@@ -79,7 +78,6 @@ export class UndoFakes {
   /** The table that the change has named. */
   tableUid = S;
   hasDatabase = true;
-  level: number = Level.undo;
   grants: UserRights['grants'];
   droppedColumns: { id: number; name: string }[] = [];
   /** The tables that exist, by uid. */
@@ -116,7 +114,6 @@ export class UndoFakes {
       mnode: this.#mnode(),
       vnodes: this.#vnodes(),
       clock,
-      featureLevel: () => this.level,
     };
     const write = async ({ sets: [set], ...options }) => {
       this.writes.push({ ...set, ...options });
@@ -162,6 +159,7 @@ export class UndoFakes {
       feed: {
         findUndoable: async () => ({ db: 'd', undoable, droppedColumns }),
         reportUndo: async () => [],
+        saveRemainders: async () => {},
         forgetUndoable: async () => (this.isListed = false),
         tableNames: async ({ tables }) => tables.map(({ uid }) => this.names[uid]),
         streamProgress: async () => ({
@@ -176,7 +174,8 @@ export class UndoFakes {
 
   #vnodes() {
     return {
-      undoRows: async ({ vgId, position: { offset } = { offset: 0 } }) => {
+      undoSources: async () => ({ dnodeIds: [1] }),
+      replicaUndoRows: async ({ vgId, position: { offset } = { offset: 0 } }) => {
         const pages = this.pages[vgId];
         if (pages === undefined) return { kind: 'none' };
         return { ...(pages[offset] ?? { kind: 'end' }), next: { offset: offset + 1 } };

@@ -1,5 +1,4 @@
 /** `undo last` says which statement it takes back, and whether the user may have meant another. */
-import { Level } from '@tdnode/contracts';
 import type { ClusterOptions } from '@tdnode/testcluster';
 import { expect, test } from 'vitest';
 import { openService } from './customers.ts';
@@ -87,10 +86,4 @@ test('explain changes nothing, and needs the rights of the undo', async () => {
   expect(await south.code(`explain ${numbered}`)).toBe(NO_RIGHTS);
   expect((await writer.run(`explain ${numbered}`))[0]![3]).toBe('');
   expect(await root.ask(numbered)).toMatchObject({ rows: [[1]], warning: '' });
-});
-
-test('during an upgrade, it only names the statement', async () => {
-  const { root } = await open({ level: Level.unlistedStatements - 1, dnodes: 2 });
-  await root.run('drop table a');
-  expect((await root.ask('undo last')).warning).toMatch(NAMED_ONLY);
 });

@@ -169,7 +169,7 @@ test('a delete reaches a dropped table that was the last of its vgroup, and so d
 });
 
 test('a dropped column is undone before the changes of its rows, so that no value is lost', async () => {
-  const site = await openSite('', { maxFeatureLevel: 38 });
+  const site = await openSite();
   const before = await site.all();
   await site.change('alter table m drop column f');
   const dropped = await site.lastId();

@@ -57,12 +57,6 @@ test('a reader needs rights on every database on the way', async () => {
   expect(await refusal('select * from e.total', 'ann')).toContain('may not read database e');
 });
 
-test('views need the feature level', async () => {
-  const { server: old } = await openWithTables(clock, '', { maxFeatureLevel: 35 });
-  onTestFinished(() => old.close());
-  await expect(old.sql('create view w as select * from m')).rejects.toThrow('not upgraded');
-});
-
 test('views outlast a restart', async () => {
   await run(
     'create view x as select 2',

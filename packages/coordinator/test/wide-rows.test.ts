@@ -1,4 +1,4 @@
-/** Rows of more than 16 KiB: their feature level, and the size of their batches. */
+/** The size of batches whose rows have more than 16 KiB. */
 import { BATCH_BYTES, batchBytes } from '@tdnode/common';
 import { openWithTables } from '@tdnode/testcluster';
 import { ManualClock } from '@tdnode/testkit';
@@ -6,24 +6,12 @@ import { expect, onTestFinished, test } from 'vitest';
 
 const CREATE = 'create table wide (ts timestamp, s varchar(60000))';
 
-async function start(settings = {}) {
-  const { server } = await openWithTables(new ManualClock(), '', settings);
+async function start() {
+  const { server } = await openWithTables(new ManualClock());
   onTestFinished(() => server.close());
   await server.sql('alter user root dialect 3');
   return server;
 }
-
-test('a wide table needs its feature level', async () => {
-  const server = await start({ maxFeatureLevel: 36 });
-  await expect(server.sql(CREATE)).rejects.toMatchObject({
-    detail: expect.stringContaining('65536 once the cluster has feature level 37'),
-  });
-  await server.dnode.stop();
-  server.dnode.change({ maxFeatureLevel: 37 });
-  await server.dnode.start();
-  await server.advance(0);
-  await server.sql(CREATE);
-});
 
 test('an aggregate of long strings returns short batches', async () => {
   const server = await start();

@@ -1,5 +1,4 @@
 /** A delete or `drop series` over many measurements is one change for `undo`. */
-import { Level } from '@tdnode/contracts';
 import { startCluster, type ClusterOptions } from '@tdnode/testcluster';
 import { objectsOf, sql } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -78,12 +77,6 @@ test('the undo keeps later rows, and brings back the results of a continuous que
   expect([await run('undo last'), await total()]).toEqual([[[2]], 1132]);
   for (let round = 0; round < 3; round++) await cluster.advance(10_000);
   expect(await run('select v from d.sums')).toEqual([[1011]]);
-});
-
-test('during an upgrade, each measurement has its own change', async () => {
-  const { influx, changes } = await open(2, { level: Level.sharedChanges - 1, dnodes: 2 });
-  await influx("delete where host = 'a'");
-  expect(await changes()).toMatchObject([{ name: 'm1' }, { name: 'm0' }]);
 });
 
 test('measurements that are too large to copy return after a compaction', async () => {

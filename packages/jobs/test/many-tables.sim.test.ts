@@ -1,5 +1,4 @@
 /** No statement puts a database's whole list of tables into one record or one message. */
-import { Level } from '@tdnode/contracts';
 import { Sdb } from '@tdnode/mnode';
 import { startCluster } from '@tdnode/testcluster';
 import { endPoint, isFull, objectsOf, sql, until } from '@tdnode/testkit';
@@ -17,13 +16,12 @@ const MAX_RECORD_BYTES = 4 * 1024 * 1024;
 const nameOf = (n) => `${'n'.repeat(175)}${1e6 + n}`;
 
 /** The mnode is on the first dnode, and the vnodes are on the others. */
-async function clusterOf(dnodes, settings, level?) {
+async function clusterOf(dnodes, settings) {
   const common = { numOfMnodes: 1, balance: 0, sqlDialect: 3, ...settings };
   const backupTarget = `file://${newTarget()}`;
   const cluster = await startCluster({
     dnodes: 0,
     clock,
-    level,
     settings: { ...common, backupTarget },
   });
   await cluster.join({ role: 1 });
@@ -116,23 +114,20 @@ test('a lost vgroup with many tables is restored, also after its drop, and is sp
   await expectWhole(first, 'd.s');
 }, 600_000);
 
-test.each([Level.carrierRecords - 1, Level.carrierRecords])(
-  'at level %i, a dropped database keeps its rollup through drop dnode, and is restored',
-  async (level) => {
-    const cluster = await clusterOf(3, {}, level);
-    const { first } = cluster;
-    await createTables(first, 4);
-    await sql(first, 'create tsma hourly on d.s function(sum(v)) interval(1h)');
-    await dropDnodeOf(cluster, 'd');
-    await sql(first, 'undrop database d');
-    await sql(first, 'backup database d');
-    await sql(first, 'restore database d as e');
-    for (const db of ['d', 'e']) {
-      expect(await sql(first, `show ${db}.tsmas`)).toHaveLength(1);
-      await expectWhole(first, `${db}.s`, 4);
-    }
-  },
-);
+test('a dropped database keeps its rollup through drop dnode, and is restored', async () => {
+  const cluster = await clusterOf(3, {});
+  const { first } = cluster;
+  await createTables(first, 4);
+  await sql(first, 'create tsma hourly on d.s function(sum(v)) interval(1h)');
+  await dropDnodeOf(cluster, 'd');
+  await sql(first, 'undrop database d');
+  await sql(first, 'backup database d');
+  await sql(first, 'restore database d as e');
+  for (const db of ['d', 'e']) {
+    expect(await sql(first, `show ${db}.tsmas`)).toHaveLength(1);
+    await expectWhole(first, `${db}.s`, 4);
+  }
+});
 
 test('a batch in parts reaches a restore through the WAL archive', async () => {
   const { first } = await clusterOf(2, ARCHIVING);

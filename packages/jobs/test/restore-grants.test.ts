@@ -114,8 +114,3 @@ test('a condition on a tag that the backup lacks opens nothing, and is reported'
   );
   expect(await refusal('select v from good', 'eve')).not.toBe('accepted');
 });
-
-test('the clause is refused during an upgrade', async () => {
-  const { refusal } = await open({ maxFeatureLevel: 38 });
-  expect(await refusal('restore stable m as good with grants')).toContain('feature level 39');
-});

@@ -1,5 +1,4 @@
 /** What a split copies and writes, and what it does without room. */
-import { Level } from '@tdnode/contracts';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { before, openSite } from './direct-setup.ts';
 
@@ -88,33 +87,30 @@ test("the WAL's rows of the other tables are not written", async () => {
   await expectSameRows();
 });
 
-test.each([Level.partialSplits, Level.partialSplits - 1])(
-  'at level %i, one attempt outlasts changes of tables and rows during the copy',
-  async (maxFeatureLevel) => {
-    const site = await open({ maxFeatureLevel, splitGrace: 0 });
-    const { server, run, both, start, bytesOf, expectSameRows } = site;
-    const size = bytesOf(2);
-    await both('drop table #.t3', `delete from #.m where ts = ${start + 4}`);
-    before('begin', () =>
-      both(
-        'undrop table #.t3',
-        ...TABLES.map((name) => `insert into #.${name} values (${start}, 77, null)`),
-        `update #.m set v = 9 where ts = ${start + ROWS}`,
-        `insert into #.late using #.m tags (9) values (${start}, 1, 1)`,
-        ...['t0', 't1', 't6', 't7'].map((name) => `drop table #.${name}`),
-        ...['t1', 't6'].map((name) => `undrop table #.${name}`),
-        ...['t2', 't5'].map((name) => `alter table #.${name} rename to new_${name}`),
-      ),
-    );
-    await run('split vgroup 2');
-    expect(server.dnode.log.text).not.toContain('the split starts again');
-    await expectSameRows();
-    for (let second = 0; second < 10; second++) await server.advance(1000);
-    expect((bytesOf(2) + bytesOf(4)) / size).toBeCloseTo(1, 1);
-    await both('undrop table #.t0', 'undrop table #.t7');
-    await expectSameRows();
-  },
-);
+test('one attempt outlasts changes of tables and rows during the copy', async () => {
+  const site = await open({ splitGrace: 0 });
+  const { server, run, both, start, bytesOf, expectSameRows } = site;
+  const size = bytesOf(2);
+  await both('drop table #.t3', `delete from #.m where ts = ${start + 4}`);
+  before('begin', () =>
+    both(
+      'undrop table #.t3',
+      ...TABLES.map((name) => `insert into #.${name} values (${start}, 77, null)`),
+      `update #.m set v = 9 where ts = ${start + ROWS}`,
+      `insert into #.late using #.m tags (9) values (${start}, 1, 1)`,
+      ...['t0', 't1', 't6', 't7'].map((name) => `drop table #.${name}`),
+      ...['t1', 't6'].map((name) => `undrop table #.${name}`),
+      ...['t2', 't5'].map((name) => `alter table #.${name} rename to new_${name}`),
+    ),
+  );
+  await run('split vgroup 2');
+  expect(server.dnode.log.text).not.toContain('the split starts again');
+  await expectSameRows();
+  for (let second = 0; second < 10; second++) await server.advance(1000);
+  expect((bytesOf(2) + bytesOf(4)) / size).toBeCloseTo(1, 1);
+  await both('undrop table #.t0', 'undrop table #.t7');
+  await expectSameRows();
+});
 
 test('the states of rollups from before and during the copy move with their tables', async () => {
   const { server, run } = await open();

@@ -188,19 +188,3 @@ test("OTLP's attributes are kept alike", async () => {
   expect(text).toBe('{}');
   await expectRead('otel', ['time', '=', 'noon'], [labels]);
 });
-
-test('during an upgrade, such a series is refused as before', async () => {
-  const older = new ProtocolClient((await startCluster({ dnodes: 1, level: 39 })).first);
-  const series = { labels: { __name__: 'm', [LONG_NAME]: 'File' }, samples: [[1, MS] as const] };
-  expect(await older.remoteWrite('d', 1, series)).toMatchObject({
-    status: 400,
-    text: expect.stringContaining('is longer than 64 bytes'),
-  });
-  for (const tags of ['a nchar(4000), b nchar(4000)', '_more_labels varchar(65000)']) {
-    const { status } = await older.post(
-      '/rest/sql/d?dialect=3',
-      `create stable s (ts timestamp, v int) tags (${tags})`,
-    );
-    expect(status).toBe(400);
-  }
-});

@@ -1,6 +1,5 @@
 /** Remote read of many metrics, through a dnode that has only some of the vgroups. */
 import { startCluster } from '@tdnode/testcluster';
-import { until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { ProtocolClient, STALE } from './protocol-client.ts';
 
@@ -21,14 +20,13 @@ const SELECTORS = [
   ['__name__', '=~', 'm1.*', /^m1/],
 ] as const;
 
-test.each([35, 36])('all metrics are read in one query at level %i', async (level) => {
+test('all metrics are read in one query', async () => {
   const placement = { minTablesPerVnode: 10, tableIncStepPerVnode: 10, maxVgroupsPerDb: 3 };
-  const { first } = await startCluster({ dnodes: 2, level, settings: placement });
+  const { first } = await startCluster({ dnodes: 2, settings: placement });
   const client = new ProtocolClient(first);
   const metric = async (pattern: RegExp) =>
     Number(pattern.exec(await (await fetch(`${first.rest}/metrics`)).text())?.[1] ?? 0);
   const selects = () => metric(/^tdnode_statements_total\{kind="select"[^ ]* (\d+)/m);
-  await until(async () => (await metric(/^tdnode_feature_level (\d+)/m)) === level);
   const written = series.map(({ labels, values }) => ({
     labels,
     samples: values.map((value, at) => [value, MS + at] as const),

@@ -1,21 +1,31 @@
 /**
- * Measurements with equal columns share their rows from feature level 39 on. A server of the level
- * before, which keeps them apart, is the oracle for the replies and for what is stored.
+ * Measurements with equal columns share their rows. A server that is made to keep them apart is the
+ * oracle for the replies and for what is stored.
  */
 import { seededRandom } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
 import { startCluster } from '@tdnode/testcluster';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { PointBatch } from '../../coordinator/src/write/points/point-batch.ts';
 import { ProtocolClient } from './protocol-client.ts';
 
 const MEASUREMENTS = ['cpu', 'disk', 'net', 'swap', 'temp'];
 const NOW_MS = Date.now();
 
-async function serverAt(maxFeatureLevel: number, update: number): Promise<ProtocolClient> {
-  const settings = { maxFeatureLevel, smlMaxSeries: 90 };
+async function startServer(update: number): Promise<ProtocolClient> {
+  const settings = { smlMaxSeries: 90 };
   const client = new ProtocolClient((await startCluster({ dnodes: 1, settings })).first);
   await client.sql(`create database d update ${update} keep 30 vgroups 2`);
   return client;
+}
+
+async function withRowsApart<T>(run: () => Promise<T>): Promise<T> {
+  const rowsOf = Reflect.get(PointBatch.prototype, 'rowsOf');
+  using spy = vi.spyOn(PointBatch.prototype, 'rowsOf');
+  spy.mockImplementation(function (this: PointBatch, series) {
+    this.sharesRows = false;
+    return rowsOf.call(this, series);
+  });
+  return await run();
 }
 
 function generator(seed: number) {
@@ -40,10 +50,9 @@ function generator(seed: number) {
 }
 
 test.each([0, 1, 2])('replies and rows do not depend on it, with update %i', async (update) => {
-  const levels = [Level.sharedGroups - 1, Level.sharedGroups];
-  const [apart, shared] = await Promise.all(levels.map((level) => serverAt(level, update)));
+  const [apart, shared] = await Promise.all([startServer(update), startServer(update)]);
   const compare = async (ask: (client: ProtocolClient) => Promise<unknown>): Promise<void> =>
-    expect(await ask(shared!)).toEqual(await ask(apart!));
+    expect(await ask(shared)).toEqual(await withRowsApart(() => ask(apart)));
   const write = (lines: string[]) =>
     compare(async (client) => {
       const { status, text } = await client.post('/write?db=d&precision=ms', lines.join('\n'));
@@ -64,7 +73,7 @@ test.each([0, 1, 2])('replies and rows do not depend on it, with update %i', asy
 });
 
 test("a request is not too large because of another measurement's fields", async () => {
-  const client = await serverAt(Level.sharedGroups, 0);
+  const client = await startServer(0);
   const fields = Array.from({ length: 31 }, (_, i) => `f${i}=1`).join();
   const write = (lines: string[]) => client.write('d', lines, '&precision=ms');
   expect(await write(['full', 'thin'].map((name) => `${name} ${fields} ${NOW_MS}`))).toEqual([]);

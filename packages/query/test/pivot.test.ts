@@ -1,6 +1,5 @@
 /** Pivots and filtered aggregates with rollups, grants, many columns, and older dnodes. */
 import { MS_PER_DAY } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
 import { openWithTables, type DirectServer } from '@tdnode/testcluster';
 import { ManualClock } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -127,20 +126,6 @@ test('a subquery gives up to 4,096 columns', async () => {
     `select * from (select v from m) pivot (max(v) for v in (select v from a where v < ${count}))`;
   expect(await server.sql(pivot(4096))).toEqual([numbers(4096)]);
   await expect(server.sql(pivot(4097))).rejects.toThrow('invalid pivot');
-});
-
-test('beside older dnodes, a pivot runs but is not stored', async () => {
-  const server = await open({ maxFeatureLevel: Level.pivot - 1 });
-  await server.sql('insert into a (ts, v) values (now, 5)');
-  for (const sql of [
-    'select * from (select g, v from m) pivot (sum(v) for g in (1))',
-    'select last_row(v) filter (where g = 1) from m',
-  ]) {
-    expect(await server.sql(sql)).toEqual([[5]]);
-    await expect(server.sql(`create view w as ${sql}`)).rejects.toMatchObject({
-      detail: expect.stringContaining(`level ${Level.pivot}`) as string,
-    });
-  }
 });
 
 test('a continuous query takes filters on a tag', async () => {

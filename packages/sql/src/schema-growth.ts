@@ -41,14 +41,6 @@ export interface SchemaSize {
   readonly hasJsonTag: boolean;
 }
 
-/** The limits that depend on the feature level. */
-export interface ByteLimits {
-  readonly rowBytesMax: number;
-  readonly tagBytesMax: number;
-}
-
-const WIDEST: ByteLimits = { rowBytesMax: ROW_BYTES_MAX, tagBytesMax: TAG_BYTES_MAX };
-
 /** Whether `own` holds every value of `wanted` exactly, apart from the length of strings. */
 export function holdsType(own: SqlType, wanted: SqlType): boolean {
   return own === wanted || widensExactly(wanted, own);
@@ -79,7 +71,7 @@ export function growthAction(
 export function planSchemaGrowth(
   target: TableShape,
   source: TableShape,
-  { widensNumbers = true, mixesWideAndDouble = false } = {},
+  { mixesWideAndDouble = false } = {},
 ): SchemaGrowth {
   const grown = { column: byName(target.columns), tag: byName(target.tags) };
   const actions: string[] = [];
@@ -96,8 +88,7 @@ export function planSchemaGrowth(
         mayMix && widensIfValuesFit(own.type, type)
           ? `modify column ${printColumns([wanted])}`
           : growthAction(role, own, wanted);
-      const canWiden = widensNumbers && action !== undefined;
-      if (own !== undefined && !holdsType(own.type, type) && !canWiden)
+      if (own !== undefined && !holdsType(own.type, type) && action === undefined)
         return {
           conflict: `${role} ${name} is ${declaredType(wanted)}, but ${declaredType(own)} at the target`,
         };
@@ -126,16 +117,13 @@ export function schemaSize({ columns, tags }: TableShape): SchemaSize {
 }
 
 /** Describes the first of the mnode's limits that a schema exceeds. A field is a column other than the timestamp. */
-export function exceededLimit(
-  size: SchemaSize,
-  { rowBytesMax, tagBytesMax }: ByteLimits = WIDEST,
-): string | undefined {
+export function exceededLimit(size: SchemaSize): string | undefined {
   if (size.hasJsonTag && size.tags > 1) return 'a JSON tag must be the only tag';
   if (size.tags > TAGS_MAX) return `at most ${TAGS_MAX} tags`;
   if (size.columns + size.tags > COLUMNS_MAX)
     return `at most ${COLUMNS_MAX - 1} fields and tags together`;
-  if (size.columnBytes > rowBytesMax) return tooWide('fields', size.columnBytes, rowBytesMax);
-  if (size.tagBytes > tagBytesMax) return tooWide('tags', size.tagBytes, tagBytesMax);
+  if (size.columnBytes > ROW_BYTES_MAX) return tooWide('fields', size.columnBytes, ROW_BYTES_MAX);
+  if (size.tagBytes > TAG_BYTES_MAX) return tooWide('tags', size.tagBytes, TAG_BYTES_MAX);
   return undefined;
 }
 

@@ -51,7 +51,7 @@ export class JobState {
 
   /** Tells the user that expiry prevents computing the windows that begin at `from`. */
   reportExpired(from: number): void {
-    const to = this.coverage.recomputableFrom;
+    const to = this.coverage.wholeFrom;
     this.host.onNotice(describeExpired({ from, to }, this.query.partitions));
   }
 }

@@ -19,7 +19,7 @@ import { streamStart, type StreamStart } from './stream-start.ts';
 
 /**
  * Windows that are recomputed when a table has results but its query has no stored progress, as
- * after an upgrade or a restore.
+ * after a restore.
  */
 const UNSURE_WINDOWS = 100;
 const UNSURE_PARTITIONED_WINDOWS = 5;

@@ -1,11 +1,5 @@
 /** The bounds of "Incomplete sources" in docs/automate/continuous-queries.md. */
-import {
-  BUILD_LEVEL,
-  Level,
-  NEW_STREAM_SOURCE,
-  NOT_DROPPED,
-  WHOLE_SOURCE,
-} from '@tdnode/contracts';
+import { NEW_STREAM_SOURCE, NOT_DROPPED, WHOLE_SOURCE } from '@tdnode/contracts';
 import { MIN_TIME } from '@tdnode/query';
 import { expect, test } from 'vitest';
 import { tumbling } from '../test/tumbling.ts';
@@ -15,7 +9,7 @@ const HOUR = 3_600_000;
 const STARTS = [0, 10, 20, 30, 40];
 
 /** By default, a query with `partition by` and windows of 10 ms, whose source has lost nothing. */
-async function open({ losses = [], plan = {}, rollup, level = BUILD_LEVEL, ...times }) {
+async function open({ losses = [], plan = {}, rollup, ...times }) {
   const expiry = { cutoff: 0, removedBefore: MIN_TIME, ...times };
   const stored = { ...NEW_STREAM_SOURCE, losses };
   const feed = {
@@ -27,7 +21,7 @@ async function open({ losses = [], plan = {}, rollup, level = BUILD_LEVEL, ...ti
     plan: { windows: tumbling(10), partitions: { kind: 'table' }, looksBack: false, ...plan },
     table: { childTables: { names: { childOf: (table) => `r_${table}` } } },
     planEnvironment: { precision: 'ms' },
-    host: { environment: { featureLevel: () => level, mnode: { feed } } },
+    host: { environment: { mnode: { feed } } },
   };
   const coverage = await SourceCoverage.open({ parts }, { expiry: async () => ({ ...expiry }) });
   return { coverage, stored, expiry };
@@ -83,11 +77,6 @@ test('a removal during the read of hidden rows is noticed', async () => {
   const { coverage, expiry } = await open({ cutoff: 30 });
   expiry.removedBefore = 25;
   expect(await coverage.confirmWholeFrom({ from: 20, end: 50, rowsEnd: 50 })).toBe(30);
-});
-
-test('during an upgrade, no window with an expired row is recomputed', async () => {
-  const { coverage } = await open({ cutoff: 25, level: Level.streamSources - 1 });
-  expect(coverage.recomputableFrom).toBe(30);
 });
 
 test.each([

@@ -322,7 +322,6 @@ export class StreamFeed {
   }
 }
 
-/** A dnode of an earlier release reports only the cut-off, before which it may have removed any row. */
 function expiryOf(parts: readonly VgroupRead[]): Expiry {
   let cutoff = 0;
   let hasSizeLimit = false;
@@ -331,8 +330,7 @@ function expiryOf(parts: readonly VgroupRead[]): Expiry {
     for (const head of heads) {
       cutoff = Math.max(cutoff, head.keptFrom!);
       hasSizeLimit ||= head.hasSizeLimit === true;
-      const removedBefore = head.removedBefore ?? head.keptFrom!;
-      removedIn.set(vgId, Math.max(removedBefore, removedIn.get(vgId) ?? MIN_TIME));
+      removedIn.set(vgId, Math.max(head.removedBefore!, removedIn.get(vgId) ?? MIN_TIME));
     }
   }
   const removedBefore = Math.max(MIN_TIME, ...removedIn.values());

@@ -226,13 +226,13 @@ export class StreamJob {
     const { signal } = slice;
     const { clock } = this.#state.host.environment;
     const { windows } = this.#state.cursor;
-    const { recalculations, recomputableFrom, wholeFrom } = this.#state.coverage;
+    const { recalculations, wholeFrom } = this.#state.coverage;
     const { from: oldest, end } = await this.#computed();
     const closed = this.#kind.closedByClock?.(this.#state) ?? [];
     const changed = [...this.#outdatedBy(written), ...recalculations];
     const spans = [...changed, ...closed, ...(await this.#neighboursOf(changed, slice))];
-    const ranges = windowsOver(windows, spans, { from: Math.max(oldest, recomputableFrom), end });
-    const removed = { from: oldest, end: Math.min(recomputableFrom, end) };
+    const ranges = windowsOver(windows, spans, { from: Math.max(oldest, wholeFrom), end });
+    const removed = { from: oldest, end: Math.min(wholeFrom, end) };
     const unread = written.gap === undefined ? [] : await this.#timesWithRows(removed, signal);
     const arrived = [...written.spans, ...unread, ...recalculations];
     const expired = windowsOver(windows, arrived, removed);

@@ -15,11 +15,9 @@ test.each([
   await expect(site.rows('alter stable r drop column x')).rejects.toThrow('continuous query');
 });
 
-test.each([
-  ['an existing table', {}, ['create table r (ts timestamp, x bigint) tags (g int)']],
-  ['a cluster that is not upgraded', { maxFeatureLevel: 38 }, []],
-])('%s does without them', async (_name, settings, before) => {
-  const site = await openSite('', settings);
-  await site.run(...before, put('a', [0, 5]), streamOf(SELECT));
+test('an existing table does without them', async () => {
+  const site = await openSite();
+  await site.run('create table r (ts timestamp, x bigint) tags (g int)');
+  await site.run(put('a', [0, 5]), streamOf(SELECT));
   expect(await site.rows('select * from r')).toEqual([[expect.anything(), 5, 1]]);
 });

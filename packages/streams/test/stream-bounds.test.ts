@@ -1,6 +1,5 @@
 /** What deletes, recalculations and restarts must leave alone in the results of queries and rollups. */
 import { MS_PER_DAY as DAY } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
 import { DirectServer, openWithTables } from '@tdnode/testcluster';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
@@ -102,24 +101,20 @@ test('a late row replaces the results, and keeps a column that the user has adde
   expect(await sql('select v, note from r')).toEqual([[3, 9]]);
 });
 
-test.each([0, 2])(
-  'during an upgrade, a late row replaces its result with update %i',
-  async (update) => {
-    const settings = { maxFeatureLevel: Level.duplicateRules - 1 };
-    const { run, put, ago, sql } = await open('update 1', settings);
-    await run(
-      `create database out update ${update}`,
-      `insert into a (ts, v, f) values (${ago(7)}, 1, 1) (${ago(6)}, 2, 2) (${ago(5)}, 3, 3)`,
-      'create table out.r as select sum(v) as v, sum(f) as f from d.m interval(1d)',
-    );
-    await run(put('a', [6, 20]));
-    expect(await sql('select v, f from out.r')).toEqual([
-      [1, 1],
-      [20, null],
-      [3, 3],
-    ]);
-  },
-);
+test.each([0, 2])('a late row replaces its result with update %i', async (update) => {
+  const { run, put, ago, sql } = await open('update 1');
+  await run(
+    `create database out update ${update}`,
+    `insert into a (ts, v, f) values (${ago(7)}, 1, 1) (${ago(6)}, 2, 2) (${ago(5)}, 3, 3)`,
+    'create table out.r as select sum(v) as v, sum(f) as f from d.m interval(1d)',
+  );
+  await run(put('a', [6, 20]));
+  expect(await sql('select v, f from out.r')).toEqual([
+    [1, 1],
+    [20, null],
+    [3, 3],
+  ]);
+});
 
 test('without the right to read, a query follows no late row or tag, and catches up after a grant', async () => {
   const { run, put, sql } = await open();

@@ -336,23 +336,6 @@ test.each([
   },
 );
 
-test('what needs more than release 0.4.0 is refused, with its cause', async () => {
-  const { server } = await open({ sqlDialect: 3, maxFeatureLevel: 37 });
-  for (const clauses of [
-    'trigger at_once into r as select count(*) from m interval(1m)',
-    'into r as select count(*) from m partition by g interval(1m)',
-    'into r as select count(*) from a session(ts, 1m)',
-    'into r as select last_row(v) from a interval(1m)',
-    "into r subtable('x') as select count(*) from m interval(1m)",
-  ])
-    await expect(server.sql(`create stream s ${clauses}`)).rejects.toMatchObject({
-      detail: expect.stringContaining('needs feature level 38'),
-    });
-  await server.sql(
-    'create stream s delete_mark 1h into r as select count(*) from m partition by tbname interval(1m)',
-  );
-});
-
 test('a refusal names the value and the cause', async () => {
   const { server } = await open();
   await server.sql('create stable e (ts timestamp, n bigint) tags (site int)');

@@ -14,8 +14,9 @@ import {
   type Precision,
   type SqlDialect,
 } from '@tdnode/common';
-import { BUILD_LEVEL, Level, runnableFragment, type VnodeService } from '@tdnode/contracts';
+import { BUILD_LEVEL, runnableFragment, type VnodeService } from '@tdnode/contracts';
 import type { Coordinator } from '@tdnode/coordinator';
+import { withoutPushDown } from '@tdnode/query';
 import { ManualClock, MemoryFileSystem, type ScriptCommand } from '@tdnode/testkit';
 import { DirectServer } from './direct-server.ts';
 
@@ -29,8 +30,9 @@ export class SqlScript {
   readonly #server: DirectServer;
   #dialect: SqlDialect = 3;
   #timezone = 'UTC';
-  #current: Coordinator;
-  #oldest: Coordinator;
+  #ordinary: Coordinator;
+  /** Runs queries without push-down. It is separate, because a coordinator caches plans. */
+  #central: Coordinator;
 
   static async open(): Promise<SqlScript> {
     const server = await DirectServer.open(new MemoryFileSystem(), new ManualClock(NOW));
@@ -40,8 +42,8 @@ export class SqlScript {
 
   private constructor(server: DirectServer) {
     this.#server = server;
-    this.#current = this.#coordinator(BUILD_LEVEL);
-    this.#oldest = this.#coordinator(Level.base);
+    this.#ordinary = this.#coordinator();
+    this.#central = this.#coordinator();
   }
 
   async run({ name, words, options, input, line }: ScriptCommand): Promise<string> {
@@ -71,15 +73,14 @@ export class SqlScript {
     this.#dialect = dialect;
     this.#timezone = options.get('tz') ?? this.#timezone;
     if (!options.has('memory')) return '';
-    this.#current = this.#coordinator(BUILD_LEVEL, Number(options.get('memory')));
-    this.#oldest = this.#coordinator(Level.base, Number(options.get('memory')));
+    this.#ordinary = this.#coordinator(Number(options.get('memory')));
+    this.#central = this.#coordinator(Number(options.get('memory')));
     return '';
   }
 
-  #coordinator(level: number, queryMemoryBytes = 64 << 20): Coordinator {
+  #coordinator(queryMemoryBytes = 64 << 20): Coordinator {
     return this.#server.newCoordinator({
-      vnodes: withEncodedFragments(this.#server.vnodes, level),
-      featureLevel: () => level,
+      vnodes: withEncodedFragments(this.#server.vnodes),
       queryMemoryBytes,
     });
   }
@@ -87,23 +88,26 @@ export class SqlScript {
   /** Stops at the first statement with an output, which is usually an error. */
   async #executeAll(statements: Iterable<string>): Promise<string> {
     for (const sql of statements) {
-      const output = await this.#execute(this.#current, sql, []);
+      const output = await this.#execute(this.#ordinary, sql, []);
       if (output !== '') return output;
     }
     return '';
   }
 
   async #query(forms: readonly string[], words: readonly string[], line: number): Promise<string> {
+    const ordinary = (sql: string): Promise<string> => this.#execute(this.#ordinary, sql, words);
+    const central = (sql: string): Promise<string> =>
+      withoutPushDown(() => this.#execute(this.#central, sql, words));
     const runs = {
-      planned: this.#current,
-      preparing: this.#current,
-      prepared: this.#current,
-      ...(words.includes('current') ? {} : { 'at the oldest level': this.#oldest }),
+      planned: ordinary,
+      preparing: ordinary,
+      prepared: ordinary,
+      ...(words.includes('current') ? {} : { 'without push-down': central }),
     };
     let first: string | undefined;
     for (const sql of forms)
-      for (const [run, coordinator] of Object.entries(runs)) {
-        const output = await this.#execute(coordinator, sql, words);
+      for (const [run, execute] of Object.entries(runs)) {
+        const output = await execute(sql);
         first ??= output;
         if (output === first) continue;
         this.faults.push(`line ${line}, ${run}: ${sql}\n${output}\nbut first:\n${first}`);
@@ -202,11 +206,11 @@ function* generateInserts(clause: string, rows: number): Generator<string> {
   }
 }
 
-/** Passes fragments through their encoding, which throws for anything above `level`. */
-function withEncodedFragments(vnodes: VnodeService, level: number): VnodeService {
+/** Passes fragments through their encoding, as between dnodes. */
+function withEncodedFragments(vnodes: VnodeService): VnodeService {
   const query: VnodeService['query'] = (request) => {
-    const bytes = encode(runnableFragment, request.fragment, level);
-    return vnodes.query({ ...request, fragment: decode(runnableFragment, bytes, level) });
+    const bytes = encode(runnableFragment, request.fragment, BUILD_LEVEL);
+    return vnodes.query({ ...request, fragment: decode(runnableFragment, bytes, BUILD_LEVEL) });
   };
   return { ...vnodes, query };
 }

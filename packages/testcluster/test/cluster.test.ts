@@ -1,4 +1,4 @@
-import { BUILD_LEVEL, Level } from '@tdnode/contracts';
+import { BUILD_LEVEL, OLDEST_LEVEL } from '@tdnode/contracts';
 import { ManualClock, refusal, sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { startCluster, startDnode } from '../src/cluster.ts';
@@ -13,7 +13,7 @@ async function statesOf(dnode: LocalDnode): Promise<unknown[] | undefined> {
 
 test.each([
   [{}, BUILD_LEVEL],
-  [{ level: Level.base }, Level.base],
+  [{ level: OLDEST_LEVEL }, OLDEST_LEVEL],
 ])('with %o the dnode is at level %i', async (options, level) => {
   const { first } = await startCluster(options);
   expect(first.core.dnode.features.current()).toBe(level);

@@ -83,11 +83,8 @@ const inflow = struct({
 export type Inflow = TypeOf<typeof inflow>;
 
 /** What a restore keeps of an inflow. Without its progress, the pipe compares all rows again. */
-export function restoredInflow(stored: Inflow, level: number): Inflow {
-  const { savedAt, origins, isPaused } = stored;
-  // Below its level a pause is refused, which is better than losing it.
-  const kept = level >= 37 ? stored : { savedAt, origins, ...(isPaused && { isPaused }) };
-  return { ...kept, run: 0, progress: new Uint8Array(0) };
+export function restoredInflow(stored: Inflow): Inflow {
+  return { ...stored, run: 0, progress: new Uint8Array(0) };
 }
 
 /** The inflow variants of `sdbRecord`. */

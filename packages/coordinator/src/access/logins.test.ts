@@ -1,5 +1,4 @@
 import { ErrorCode, TaosError, tokenText } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { Logins } from './logins.ts';
 
@@ -19,7 +18,7 @@ test.each([
     feed: { isInflowToken: async (request: { token: string }) => request.token === LIMITED },
   };
   const audit = { recordRefusedLogin: (name: string) => refused.push(name) };
-  const logins = new Logins({ mnode, audit, featureLevel: () => Level.inflows } as never);
+  const logins = new Logins({ mnode, audit } as never);
   const login = logins.authenticate(user, token, { address: 'h:1', takesInflowToken } as never);
   expect(
     await login.then(
@@ -31,22 +30,14 @@ test.each([
 });
 
 /** The mnode answers both steps of SCRAM with `answer`. */
-function openScram(answer: () => Promise<unknown>, level: number = Level.scram) {
+function openScram(answer: () => Promise<unknown>) {
   const refused: string[] = [];
   const mnode = { scramChallenge: answer, authenticateScram: answer };
   const audit = { recordRefusedLogin: (...line: string[]) => refused.push(line.join(' ')) };
-  return { logins: new Logins({ mnode, audit, featureLevel: () => level } as never), refused };
+  return { logins: new Logins({ mnode, audit } as never), refused };
 }
 
 const CLIENT = { address: 'h:1' } as never;
-
-test.each([
-  [Level.scram - 1, undefined],
-  [Level.scram, 'challenge'],
-])('at feature level %i, the challenge of SCRAM is %s', async (level, expected) => {
-  const { logins } = openScram(async () => 'challenge', level);
-  expect(await logins.scramChallenge('u', CLIENT)).toBe(expected);
-});
 
 test.each([
   [ErrorCode.RPC_AUTH_FAILURE, ['u h:1']],

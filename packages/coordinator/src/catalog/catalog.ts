@@ -102,7 +102,7 @@ export class Catalog {
   }
 
   async #lookUp(db: string, names: readonly string[]): Promise<UserTables | undefined> {
-    const cache = this.#selects?.isUsable === true ? this.#selects : undefined;
+    const cache = this.#selects;
     await cache?.confirm();
     await this.#requireAccess(db);
     const user: TableUser = { logins: [this.#user], rights: ['any'] };

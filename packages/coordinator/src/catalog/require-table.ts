@@ -23,10 +23,7 @@ export async function requireTable(
   });
 }
 
-/**
- * Throws a specific error if a name that is not a table's is that of a view. It finds out with
- * `describe`, which works at every feature level.
- */
+/** Throws a specific error if a name that is not a table's is that of a view. */
 export async function refuseView(
   table: Pick<TableName, 'db' | 'name'>,
   session: Session,

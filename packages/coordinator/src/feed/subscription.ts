@@ -1,11 +1,6 @@
 /** A reader of all vgroups of a topic or select, outside any consumer group. */
 import { ErrorCode, TaosError, type Account } from '@tdnode/common';
-import {
-  offsetsAtLevel,
-  type FeedLayout,
-  type Session,
-  type TopicDefinition,
-} from '@tdnode/contracts';
+import type { FeedLayout, Session, TopicDefinition } from '@tdnode/contracts';
 import { subscribedTable } from '@tdnode/query';
 import type { Subscribe } from '@tdnode/sql';
 import type { SelectEnvironment } from '../select/select.ts';
@@ -82,10 +77,7 @@ export async function openSubscription(
       return reader.source.head;
     },
     get token() {
-      return encodeToken({
-        created,
-        offsets: offsetsAtLevel(reader.offsets, environment.featureLevel()),
-      });
+      return encodeToken({ created, offsets: reader.offsets });
     },
   };
 }

@@ -35,7 +35,7 @@ export function catalogOf({
   changed,
   skipsRights,
 }: MetadataSource): SelectCatalog | undefined {
-  return catalog?.isUsable === true && changed === undefined && !skipsRights ? catalog : undefined;
+  return changed === undefined && !skipsRights ? catalog : undefined;
 }
 
 /** See `MetadataSource.changed`. */

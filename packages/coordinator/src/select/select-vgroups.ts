@@ -20,7 +20,7 @@ export function withChosenVgroups(
   { isShown }: { readonly isShown: boolean },
 ): QueryPlan | Promise<QueryPlan> {
   const catalog = catalogOf(select.environment);
-  if (catalog?.choosesByTags !== true || targetsOfPlan(plan).length < 2) return plan;
+  if (catalog === undefined || targetsOfPlan(plan).length < 2) return plan;
   const basis = isShown && isLimited(select) ? 'grants' : 'conditions';
   return catalog.tags.choose(plan, select.planEnvironment.databases, basis);
 }

@@ -277,7 +277,7 @@ async function startWithRollups(raw: QueryPlan, run: SelectRun): Promise<SelectR
 async function startPlan(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
   const { session, planEnvironment, environment } = run;
   const start: StartPlan = (one, watch) => startAsGiven(one, run, watch);
-  const batches = await (mayHaveParts(plan, planEnvironment)
+  const batches = await (mayHaveParts(plan)
     ? new SelectInParts(plan, partsContextOf(run, environment.partHints), start).start()
     : start(plan));
   const { columns, precision } = plan;
@@ -361,7 +361,7 @@ export async function executeExplain(
   const run = { statement, session, planEnvironment, environment, account, planning };
   const raw = await withChosenVgroups(await makePlan(run), run, { isShown: true });
   const whole = explainedRollups(raw, statement, planEnvironment, environment.usableRollups);
-  const parts = mayHaveParts(whole, planEnvironment)
+  const parts = mayHaveParts(whole)
     ? await settleParts(whole, partsContextOf(run, undefined))
     : undefined;
   const plan = parts?.plan ?? whole;

@@ -1,20 +1,12 @@
 import { Account, newOwner, syntaxError, withWarnings } from '@tdnode/common';
 import type { MnodeService, Session } from '@tdnode/contracts';
-import {
-  accessesOf,
-  isCreateStored,
-  parseStored,
-  type AlterTable,
-  type Show,
-  type Statement,
-} from '@tdnode/sql';
+import { accessesOf, type AlterTable, type Show, type Statement } from '@tdnode/sql';
 import { planAlert } from '../alerts/plan-alert.ts';
 import { awaitJob } from './await-job.ts';
 import { PartialFailure } from './partial-failure.ts';
 import { createStream } from './create-stream.ts';
 import { rethrowWithCode3 } from './mnode-codes.ts';
 import { expectsRecordedLists } from './result-layouts.ts';
-import { rethrowWithUpgradeHint, textForOlderDnodes } from './stored-dialect.ts';
 import { planSource } from '../feed/feed-source.ts';
 import { executeLongStatement, type LongStatement } from './long-statements.ts';
 import { requirePassword, requireRights } from '../access/rights.ts';
@@ -63,16 +55,6 @@ export class Dispatcher {
     const session: ZonedSession = isRestored ? { ...clientSession, isStored: true } : clientSession;
     const { mnode } = this.#options;
     const { environment, queries, sessions } = this.#parts;
-    if (isCreateStored(statement)) {
-      const older = textForOlderDnodes(statement, session, this.#options.featureLevel());
-      if (older !== undefined)
-        return this.execute(
-          parseStored({ sql: older, dialect: 3, sessionDb: session.db }),
-          older,
-          { ...session, dialect: 3 },
-          context,
-        ).catch(rethrowWithUpgradeHint);
-    }
     switch (statement.kind) {
       case 'select':
       case 'explain':

@@ -53,7 +53,7 @@ export async function executeLongStatement(
   environment: LongEnvironment,
 ): Promise<SqlResult> {
   const { select, account } = environment;
-  const { mnode, vnodes, clock, featureLevel } = select;
+  const { mnode, vnodes, clock } = select;
   switch (statement.kind) {
     case 'insertSelect':
       return executeInsertSelect(statement, session, environment);
@@ -90,7 +90,7 @@ export async function executeLongStatement(
     }
     case 'checkDatabase': {
       const vgroups = await vgroupsOfDatabase(statement.name, mnode);
-      return checkDatabase(vgroups, mnode, { vnodes, clock, featureLevel, signal: account });
+      return checkDatabase(vgroups, mnode, { vnodes, clock, signal: account });
     }
     case 'checkPipe':
       if ((await mnode.user(session.user)).privilege !== 'super')

@@ -1,5 +1,5 @@
 import { Account, SqlType } from '@tdnode/common';
-import { Level, type AdminResult, type Session } from '@tdnode/contracts';
+import type { AdminResult, Session } from '@tdnode/contracts';
 import { stringVector } from '@tdnode/query';
 import { expect, test } from 'vitest';
 import { parseStatement } from '@tdnode/sql';
@@ -15,7 +15,7 @@ function listOf(name: string, values: readonly string[]): AdminResult {
 
 /**
  * The rows read for a query of `ins_tables`, and the statements sent to the mnode other than
- * `show databases`.
+ * `show databases`. The user has no right on the whole database, so the tables come from `show`.
  */
 async function read(rest: string, memoryBudgetBytes = 64 << 20) {
   const asked: string[] = [];
@@ -27,14 +27,14 @@ async function read(rest: string, memoryBudgetBytes = 64 << 20) {
       Array.from({ length: TABLES }, (_, i) => `t${i}`),
     );
   };
-  const mnode = { execute, user: async () => ({ name: 'root' }) };
-  const environment = { mnode, featureLevel: () => Level.base, memoryBudgetBytes };
+  const mnode = { execute, user: async () => ({ name: 'u', grants: [] }) };
+  const environment = { mnode, memoryBudgetBytes };
   const listing = await readListing(
     { db: 'information_schema', name: 'ins_tables' },
     parseStatement(`select * from ${rest.replaceAll('$', 'information_schema.ins_tables')}`, {
       dialect: 2,
     }),
-    { user: 'root' } as Session,
+    { user: 'u' } as Session,
     environment as unknown as ListingEnvironment,
     new Account(),
   );
@@ -68,7 +68,7 @@ test('rows beyond the memory budget cause an error instead of truncation', async
   expect((await read("$ where table_name = 't7'", 1 << 20)).rows).toBe(1);
 });
 
-/** The requests that a query of `ins_tables` sends to an mnode that lists tables in pages. */
+/** The requests that a query of `ins_tables` sends for a user who may see all tables. */
 async function requestsOf(sql: string) {
   const requests = [];
   const listTables = async (request) => {
@@ -87,7 +87,7 @@ async function requestsOf(sql: string) {
     { db: 'information_schema', name: 'ins_tables' },
     parseStatement(sql.replace('$', 'information_schema.ins_tables'), { dialect: 3 }),
     { user: 'root' },
-    { mnode, featureLevel: () => Level.tablePages, memoryBudgetBytes: 64 << 20 },
+    { mnode, memoryBudgetBytes: 64 << 20 },
     new Account(),
   );
   return requests;

@@ -57,10 +57,7 @@ const CELL_BYTES = 12;
 const REPEATED_ROW_BYTES = 16;
 
 /** The dependencies for reading system tables. */
-export interface ListingEnvironment extends Pick<
-  Scan,
-  'vnodes' | 'views' | 'select' | 'featureLevel'
-> {
+export interface ListingEnvironment extends Pick<Scan, 'vnodes' | 'views' | 'select'> {
   readonly mnode: MnodeService;
   readonly memoryBudgetBytes: number;
   readonly needsOnlyColumns?: true;
@@ -85,7 +82,7 @@ export async function readListing(
   const recorded = traitsOf(session.dialect).hasRecordedCatalog ? RECORDED.get(db) : undefined;
   const table = recorded?.get(name) ?? DATABASES.get(db)?.get(name);
   if (table === undefined) return undefined;
-  const { vnodes, views, select, featureLevel, memoryBudgetBytes, needsOnlyColumns } = environment;
+  const { vnodes, views, select, memoryBudgetBytes, needsOnlyColumns } = environment;
   const used = columnNamesOf(statement);
   const needs = (column: string): boolean => used.has(column) || used.has('*');
   const memory = new QueryMemory(memoryBudgetBytes, account);
@@ -101,7 +98,7 @@ export async function readListing(
     user.tableGrants === undefined
       ? forWholeDatabases(environment.mnode)
       : mnodeFor(environment.mnode, user.name, right);
-  const services = { mnode: mnodeWith('any'), mnodeWith, vnodes, views, select, featureLevel };
+  const services = { mnode: mnodeWith('any'), mnodeWith, vnodes, views, select };
   const scan = { ...services, user, session, statement, narrowing, needs };
   const isExact = narrowing.isExactFor(columns.map((column) => column.name));
   const enoughRows = (isExact ? leadingRowsOf(statement) : undefined) ?? Infinity;

@@ -44,7 +44,6 @@ export interface Scan {
   readonly mnodeWith: (right: NeededRight) => UserMnode;
   readonly user: UserMeta;
   readonly vnodes: Pick<VnodeService, 'tags' | 'diskUsage'>;
-  readonly featureLevel: () => number;
   readonly session: Session;
   readonly statement: SelectStatement;
   readonly views: (db: string) => Promise<readonly ListedView[]>;

@@ -1,5 +1,4 @@
 import { SqlType, invalidOperation } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { compareSchema, ensureSchema } from './ensure-schema.ts';
 
@@ -21,9 +20,9 @@ function wantedTable(text: string) {
   return { name: 'm', isSupertable: shape.tags.length > 0, shape: () => shape };
 }
 
-function scopeWith(mnode = {}, level: number = Level.widenedColumns) {
+function scopeWith(mnode = {}) {
   const tables = async () => [{ kind: 'stable', schema }];
-  return { db: 'd', environment: { mnode: { tables, ...mnode }, featureLevel: () => level } };
+  return { db: 'd', environment: { mnode: { tables, ...mnode } } };
 }
 
 test.each([
@@ -51,13 +50,6 @@ test.each([
 ])('%s', async (text, expected) => {
   const state = await compareSchema(scopeWith(), wantedTable(text));
   expect(state.reason ?? state.statements ?? []).toEqual(expected);
-});
-
-test('a wider number is a conflict until the cluster can widen columns', async () => {
-  const scope = scopeWith({}, Level.widenedColumns - 1);
-  expect(await compareSchema(scope, wantedTable('ts timestamp, v bigint | g int'))).toMatchObject({
-    reason: 'column v is BIGINT, but INT at the target',
-  });
 });
 
 test.each([

@@ -1,6 +1,6 @@
 /** What a delete sends to the vgroups, and what it tells the mnode before and after. */
 import { Account, ErrorCode, TaosError, systemClock } from '@tdnode/common';
-import { Level, decodeChanges } from '@tdnode/contracts';
+import { decodeChanges } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { deleteFromSupertable, deleteRanges } from './remove.ts';
 
@@ -34,7 +34,6 @@ function open(layouts: { uid: number; vgIds: number[] }[] = [], errors = new Map
     mnode: { lookUp, feed: { recordDelete } },
     vnodes: { write },
     clock: systemClock,
-    featureLevel: () => Level.retractions,
   };
   const account = new Account();
   return { scope: { environment, db: 'd', account } as never, account, events, deletions, changes };

@@ -1,5 +1,4 @@
 /** Saved rows find their tables and columns as those are now. */
-import { Level } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import {
   A,
@@ -52,8 +51,7 @@ test.each([
     };
     const select = {
       mnode,
-      featureLevel: () => Level.undo,
-      vnodes: { undoRows: async () => page },
+      vnodes: { undoSources: async () => ({ dnodeIds: [1] }), replicaUndoRows: async () => page },
     };
     const environment = { select, account: { throwIfAborted: () => {} } };
     const run = {

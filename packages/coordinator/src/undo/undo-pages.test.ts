@@ -1,5 +1,5 @@
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
-import { Level, NetworkError } from '@tdnode/contracts';
+import { NetworkError } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { undoPages } from './undo-pages.ts';
 import type { UndoRun } from './undo-run.ts';
@@ -15,17 +15,16 @@ const RESPONSES = {
 };
 
 /** Each script has one replica's responses, which must all be asked for. Returns what the reader got. */
-async function read(scripts: string[], level: number, vgIds = [2]): Promise<string> {
+async function read(scripts: string[], vgIds = [2]): Promise<string> {
   const left = scripts.map((script) => script.split(' ').filter(Boolean));
-  const respond = async ({ dnodeId = 0 }) => {
+  const respond = async ({ dnodeId }) => {
     const response = RESPONSES[left[dnodeId]!.shift()!];
     if (response instanceof Error) throw response;
     return response;
   };
   const undoSources = async () => ({ dnodeIds: [...left.keys()] });
-  const vnodes =
-    level === Level.undo ? { undoRows: respond } : { undoSources, replicaUndoRows: respond };
-  const select = { vnodes, featureLevel: () => level, clock: { sleep: async () => {} } };
+  const vnodes = { undoSources, replicaUndoRows: respond };
+  const select = { vnodes, clock: { sleep: async () => {} } };
   const environment = { select, account: { throwIfAborted: () => {} } };
   const pages = undoPages({ change: { id: 7, vgIds }, environment } as UndoRun, 2 as VgId);
   const got: string[] = [];
@@ -53,18 +52,10 @@ test.each([
   [['rows stale none', 'none'], 'first stale'],
   [['down down down'], 'down'],
 ])('the replicas %j give: %s', async (scripts, expected) => {
-  expect(await read(scripts, Level.undoReplicas)).toBe(expected);
+  expect(await read(scripts)).toBe(expected);
 });
 
 test('followers of a vgroup that is not listed are asked only if its leader had the change', async () => {
-  expect(await read(['none', ''], Level.undoReplicas, [])).toBe('absent');
-  expect(await read(['lost', 'none', 'end'], Level.undoReplicas, [])).toBe('whole');
-});
-
-test.each([
-  ['rows stale rows end', 'first first whole'],
-  ['rows stale none', 'first stale'],
-  ['damaged', 'damaged'],
-])('beside release 0.5.0, the leaders %j give: %s', async (script, expected) => {
-  expect(await read([script], Level.undo)).toBe(expected);
+  expect(await read(['none', ''], [])).toBe('absent');
+  expect(await read(['lost', 'none', 'end'], [])).toBe('whole');
 });

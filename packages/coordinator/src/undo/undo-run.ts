@@ -77,7 +77,7 @@ export interface UndoRun {
   readonly session: ZonedSession;
   readonly environment: UndoEnvironment;
   readonly counts: UndoCounts;
-  /** Undefined for a copy into another table, and below level `undoProgress`. */
+  /** Undefined for a copy into another table. */
   readonly progress?: UndoProgress | undefined;
 }
 

@@ -1,6 +1,5 @@
 /** Who may undo a change, what is refused, and when the change stays listed. */
 import { ErrorCode, grantedRights, type Right } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { A, B, DELETED, S, UndoFakes, pageOf, withDetail } from '../../test/undo-fakes.ts';
 
@@ -26,7 +25,6 @@ test.each([
 });
 
 test.each<[string, string, Partial<UndoFakes>]>([
-  ['feature level', '', { level: Level.undo - 1 }],
   ['change 7 is no dropped column', 'as x', {}],
   ['return only to their own tables', 'into saved', { effect: TAGS }],
   ['column x is dropped; first run undo 9', '', { droppedColumns }],

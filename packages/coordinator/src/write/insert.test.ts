@@ -21,13 +21,12 @@ import {
   type TagValue,
   type VgId,
 } from '@tdnode/common';
-import {
-  BUILD_LEVEL,
-  type CatalogChange,
-  type DbMeta,
-  type MnodeService,
-  type TableMeta,
-  type VnodeService,
+import type {
+  CatalogChange,
+  DbMeta,
+  MnodeService,
+  TableMeta,
+  VnodeService,
 } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { CatalogCache } from '../catalog/catalog-cache.ts';
@@ -319,7 +318,6 @@ async function replay(area: string): Promise<number> {
     vnodes: world.vnodes,
     cache,
     clock: world.clock,
-    featureLevel: () => BUILD_LEVEL,
   });
   const session = {
     user: 'root',
@@ -421,7 +419,6 @@ function bench(): Bench {
     vnodes: world.vnodes,
     cache,
     clock: world.clock,
-    featureLevel: () => BUILD_LEVEL,
   });
   const session = { user: 'root', db: 'd', timezone: 'UTC', dialect: 2, zone: timeZone('UTC') };
   world.createDb('d', 'ms', 1);
@@ -456,7 +453,6 @@ test('the session’s database applies only to unqualified names', async () => {
     vnodes: world.vnodes,
     cache,
     clock: world.clock,
-    featureLevel: () => BUILD_LEVEL,
   });
   const insert = (sql: string, db: string | undefined): Promise<number> =>
     inserter

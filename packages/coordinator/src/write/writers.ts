@@ -40,12 +40,12 @@ export class Writers {
   readonly #inserter: Inserter | undefined;
 
   constructor(options: CoordinatorOptions, parts: WritersParts) {
-    const { clock, featureLevel, pool, points = DEFAULT_POINTS } = options;
+    const { clock, pool, points = DEFAULT_POINTS } = options;
     const { mnode, vnodes, cacheBytes, isOfOneUser, payloads, counts } = parts;
     this.mnode = mnode;
     this.isOfOneUser = isOfOneUser;
     this.cache = new CatalogCache(mnode, cacheBytes);
-    const writing = { mnode, vnodes, clock, featureLevel, cache: this.cache, payloads, pool };
+    const writing = { mnode, vnodes, clock, cache: this.cache, payloads, pool };
     this.#environment = writing;
     this.#inserter = isOfOneUser ? undefined : new Inserter(writing);
     this.rows = new RowWriter(writing);

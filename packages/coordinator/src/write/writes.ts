@@ -126,8 +126,7 @@ export class Writes {
     const timezone = this.#options.zone().name;
     const session: Session = { user: context.user, db: undefined, timezone, dialect: 2 };
     const user = mnode.peekUser?.(session.user) ?? (await mnode.user(session.user));
-    // Set `isSchemaless` only for a user who needs it. An mnode of an older release does not know
-    // that field, but it has no such users either.
+    // Only a user without the right `write` needs `isSchemaless`.
     const marked = mayAccess(user, { db, right: 'write' })
       ? session
       : { ...session, isSchemaless: true };

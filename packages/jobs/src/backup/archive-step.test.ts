@@ -17,7 +17,7 @@ function archiveWithUnreadableVgroup() {
     copyFinal: (last: number) => ({ last, bytes: log.readRecords(last, last)[0] }),
     logTimes: { lastTime: 0 },
   };
-  const sdb = { version: 0, replica, state: { featureLevel: 0 }, settled: async () => {} };
+  const sdb = { version: 0, replica, state: {}, settled: async () => {} };
   const db = {
     name: 'd',
     vgroups: [{ vgId: 4, hasBegun: true, replicas: [], marks: { parent: 2, parentVersion: 9 } }],

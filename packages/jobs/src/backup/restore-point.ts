@@ -237,7 +237,7 @@ export class RestorePoint {
       if (chunk.from > last + 1 && last < to) throw this.#gap(vgId, last + 1);
       last = Math.max(last, chunk.to);
     }
-    // Below feature level 36, a backup leaves out a vgroup whose tables are all dropped.
+    // A backup of release 0.2.0 leaves out a vgroup whose tables are all dropped.
     if (start > to || (last === 0 && !this.#known.has(vgId)))
       throw outOfReach(
         this.backup.db,

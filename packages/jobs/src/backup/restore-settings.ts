@@ -39,10 +39,7 @@ export function restoredSettings(
   current: readonly StoredSetting[] | undefined,
   remarks: string[],
 ): StoredSetting[] {
-  if (current === undefined) {
-    if (saved.length > 0) remarks.push('settings are not restored below feature level 37');
-    return [];
-  }
+  if (current === undefined) return [];
   const taken: StoredSetting[] = [];
   const left: SettingValue[] = [];
   for (const name of clusterSettingNames) {

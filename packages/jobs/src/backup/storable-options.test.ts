@@ -1,6 +1,6 @@
 import { requireRepresentable } from '@tdnode/codec';
 import { DB_OPTIONS, defaultDbOptions } from '@tdnode/common';
-import { BUILD_LEVEL, Level, sdbRecord } from '@tdnode/contracts';
+import { BUILD_LEVEL, OLDEST_LEVEL, sdbRecord } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { storableOptions } from './storable-options.ts';
 
@@ -12,19 +12,13 @@ const everything = {
   tracksRemovals: true,
 };
 
-test.each([...new Set(Object.values(Level))])('level %i can store what is left', (level) => {
+test.each([OLDEST_LEVEL, BUILD_LEVEL])('level %i can store what is left', (level) => {
   const { options } = storableOptions(everything, level);
   const record = { kind: 'putDb', name: 'd', created: 0, options } as const;
   expect(() => requireRepresentable(sdbRecord, record, level)).not.toThrow();
   expect(options).toMatchObject({ ...defaultDbOptions(), future: 4 });
 });
 
-test('only what a user has set is worth a remark', () => {
+test("nothing is left out at this build's level", () => {
   expect(storableOptions(everything, BUILD_LEVEL)).toEqual({ options: everything, remarks: [] });
-  expect(storableOptions({ ...defaultDbOptions(), tracksRemovals: true }, 36).remarks).toEqual([]);
-  expect(storableOptions(everything, 36).remarks).toEqual([
-    expect.stringContaining('vgroups is left out'),
-    expect.stringContaining('max_size is left out'),
-    expect.stringContaining('update is 2 as at the creation'),
-  ]);
 });

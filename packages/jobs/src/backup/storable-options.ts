@@ -1,4 +1,4 @@
-import { DB_OPTIONS, INTERNAL_DB_FIELDS, type DbOptions } from '@tdnode/common';
+import { DB_OPTIONS, type DbOptions } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
 
 /**
@@ -19,11 +19,5 @@ export function storableOptions(
       `the option ${name} is left out, because it needs feature level ${Level[feature]}`,
     );
   }
-  for (const [field, feature] of Object.entries(INTERNAL_DB_FIELDS))
-    if (level < Level[feature]) Reflect.deleteProperty(options, field);
-  if (options.alteredUpdate !== backedUp.alteredUpdate)
-    remarks.push(
-      `the option update is ${options.update} as at the creation, because altering it to ${backedUp.alteredUpdate} needs feature level ${Level[INTERNAL_DB_FIELDS.alteredUpdate]}`,
-    );
   return { options, remarks };
 }

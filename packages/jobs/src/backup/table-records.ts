@@ -12,7 +12,7 @@ export interface TableCopy extends RestoredTable {
   readonly creator: string | undefined;
 }
 
-/** The records that restore tables, by what they restore. Older feature levels lack some of them. */
+/** The records that restore tables, by what they restore. */
 export interface TableRecords {
   readonly tables: readonly RecordOf<'putTables'>[];
   readonly creators: readonly RecordOf<'setCreator'>[];

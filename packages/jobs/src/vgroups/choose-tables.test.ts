@@ -1,5 +1,5 @@
 import { stateSupertableName, systemClock } from '@tdnode/common';
-import { Level, MAX_WEIGHED_TABLES } from '@tdnode/contracts';
+import { MAX_WEIGHED_TABLES } from '@tdnode/contracts';
 import { emptyDb } from '@tdnode/mnode';
 import { expect, test, vi } from 'vitest';
 import { chooseTables } from './choose-tables.ts';
@@ -15,11 +15,7 @@ interface Table {
 }
 
 /** A vgroup 2 in a database whose tables have the uids from 0 to `length` - 1. */
-function vgroupOf(
-  length: number,
-  tableOf: (uid: number) => Table,
-  level: number = Level.tableLoads,
-) {
+function vgroupOf(length: number, tableOf: (uid: number) => Table) {
   const db = emptyDb('d', 0, {});
   const vgroup = { vgId: 2, tables: length };
   db.vgroups.push(vgroup);
@@ -35,9 +31,7 @@ function vgroupOf(
     return { bytes: loads, writes: loads };
   });
   const warn = vi.fn();
-  const sdb = { state: { featureLevel: level } };
   const context = {
-    sdb,
     cluster: { planner: { meter } },
     vnodes: { tableLoads },
     logger: { warn },
@@ -74,17 +68,13 @@ test('normal tables count, but neither state tables nor those of other vgroups',
   });
 });
 
-test('tables weigh the same below the level, and if the vnode fails', async () => {
+test('tables weigh the same if the vnode fails', async () => {
   const byNumber = {
     uids: Float64Array.from(range(5, 10)),
     bytes: 500,
     byteShare: 0.5,
     writeShare: 0.5,
   };
-  const old = vgroupOf(10, firstIsGiant, Level.tableLoads - 1);
-  expect(await old.choose(2)).toEqual(byNumber);
-  expect(old.tableLoads).not.toHaveBeenCalled();
-
   const { choose, tableLoads, warn } = vgroupOf(10, firstIsGiant);
   expect((await choose(2)).uids).toEqual(Float64Array.from(range(1, 10)));
   tableLoads.mockRejectedValue(new Error('no leader'));

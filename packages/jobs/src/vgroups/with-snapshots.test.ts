@@ -1,5 +1,4 @@
 import { ErrorCode, TaosError, silentLogger } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
 import type { Context, VgroupState } from '@tdnode/mnode';
 import { expect, test } from 'vitest';
 import { findAllDamage, waitForRepair, type ReplicaPlace } from './damaged-replica.ts';
@@ -14,7 +13,6 @@ const BEYOND_REPAIR = { ...REPAIRING, isBeyondRepair: true };
 /** The replicas of a vgroup on the dnodes 1 and 2, under a clock whose sleeps take no real time. */
 class Rig {
   now = 0;
-  level: number = Level.verifiedCopies;
   areAllInSync = false;
   online = [1, 2];
   readonly calls: string[] = [];
@@ -30,7 +28,7 @@ class Rig {
     const vgroups = { find: () => (this.areAllInSync ? inSync : undefined) };
     return {
       logger: silentLogger,
-      sdb: { state: { featureLevel: this.level, vgroups } },
+      sdb: { state: { vgroups } },
       cluster: {
         liveness: {
           isOnline: (id: number) => this.online.includes(id),
@@ -155,10 +153,4 @@ test.each([
   rig.verification = () => progressAt(rig.now);
   await findAllDamage(rig.context, rig.job, PLACE);
   expect([rig.calls, rig.now]).toEqual([['verify 1'], endMs]);
-});
-
-test('older dnodes are not asked to verify', async () => {
-  const rig = Object.assign(new Rig(), { level: Level.verifiedCopies - 1 });
-  await findAllDamage(rig.context, rig.job, PLACE);
-  expect(rig.calls).toEqual([]);
 });

@@ -1,11 +1,11 @@
 import { ScratchDisk, SqlType, seededRandom, timeArithmetic } from '@tdnode/common';
 import { MemoryFileSystem, assertNothingOpen, isFull } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { Level } from '@tdnode/contracts';
 import { PartsRunner } from '../../test/parts.ts';
 import { NOW, column, text, type World } from '../../test/world.ts';
 import { explainPlan } from '../physical/explain.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
+import { withoutPushDown } from '../tuning/rule-switches.ts';
 
 const START_MS = NOW - 3_600_000;
 const TABLES = 9;
@@ -208,9 +208,9 @@ test.each([400_000, 64 << 20])(
     const sql =
       'select tbname, percentile(cast(ts as bigint), 30), count(distinct k) from st group by tbname';
     const tight = new PartsRunner(worldOf(1, 1, 8000, { memoryBudgetBytes }));
-    const earlier = new PartsRunner(worldOf(1, 1, 8000, { featureLevel: Level.planParts - 1 }));
+    const central = new PartsRunner(worldOf(1, 1, 8000));
     const rows = await tight.rows((await tight.distribute(await tight.plan(sql)))!);
-    expect(rows).toEqual(await earlier.rows(await earlier.plan(sql)));
+    expect(rows).toEqual(await central.rows(await withoutPushDown(() => central.plan(sql))));
   },
 );
 

@@ -215,10 +215,7 @@ export interface StateRecipe {
   readonly extras?: readonly string[];
   /** Without this flag, a rollup of the function accepts only numeric columns. */
   readonly takesAnyType?: true;
-  /**
-   * The feature level from which `create tsma` may name the function, if that is later than the
-   * level that introduced rollups.
-   */
+  /** The feature level from which `create tsma` may name the function. */
   readonly level?: number;
   /**
    * Converts the stored results of `needs`, in that order, to a partial state. For `sum`, the

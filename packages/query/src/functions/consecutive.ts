@@ -8,7 +8,7 @@ import type { TaosError, Vector } from '@tdnode/common';
 import { grown } from './aggregator.ts';
 import type { Aggregator, FunctionDefinition } from './aggregator.ts';
 import { parseCounter } from './counter.ts';
-import { FloatSum, floatSumColumns } from './float-sum.ts';
+import { FloatSum, FLOAT_SUM_COLUMNS } from './float-sum.ts';
 import { STORED_COUNTER } from './stored-states.ts';
 import { isNumeric } from './types.ts';
 
@@ -111,12 +111,12 @@ export const increase: FunctionDefinition = {
     statistics: 'none',
     example: 'select increase(a) from t1 interval(10s)',
   },
-  partialColumns: floatSumColumns,
+  partialColumns: FLOAT_SUM_COLUMNS,
   accepts: isNumeric,
-  create: (call) => new FloatSum(call),
+  create: () => new FloatSum(),
 };
 
-/** Calls with parameters have a name of their own, because an older vnode would ignore those. */
+/** Calls with parameters have a name of their own in fragments. */
 export const tolerantIncrease: FunctionDefinition = {
   ...increase,
   name: 'increase with tolerance',

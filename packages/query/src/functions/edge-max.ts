@@ -2,7 +2,6 @@
  * `first_max(column)` and `last_max(column)`: `first` and `last` with a defined result where
  * several rows have that time.
  */
-import { Level } from '@tdnode/contracts';
 import type { FunctionDefinition } from './aggregator.ts';
 import { Edge } from './edge.ts';
 import { first } from './first.ts';
@@ -15,7 +14,6 @@ function define(edge: FunctionDefinition): FunctionDefinition {
     name,
     isExpandable: false,
     splits: 'no',
-    stored: { ...edge.stored!, level: Level.rollupFunctions },
     doc: {
       ...edge.doc,
       usage: `${name}(column)`,

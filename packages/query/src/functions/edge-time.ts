@@ -1,6 +1,5 @@
 /** `first_time(column)` and `last_time(column)`: the time of the row that `first` or `last` takes. */
 import { SqlType, type Vector } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
 import type { FunctionDefinition } from './aggregator.ts';
 import { Edge } from './edge.ts';
 import { storedEdge } from './stored-states.ts';
@@ -26,7 +25,7 @@ function define(rule: 'first' | 'last'): FunctionDefinition {
     ofNoRows: null,
     carries: false,
     splits: 'no',
-    stored: { ...storedEdge(rule), level: Level.rollupFunctions },
+    stored: storedEdge(rule),
     doc: {
       usage: `${name}(column)`,
       description: `Time of the ${rule === 'first' ? 'oldest' : 'newest'} non-NULL value.`,

@@ -97,7 +97,7 @@ export class ValueCounts implements Aggregator {
     const [states] = partial;
     if (states?.kind !== 'str') return false;
     const bytes = states.bytes.subarray(states.offsets[row], states.offsets[row + 1]);
-    const entries = JSON.parse(Buffer.from(bytes).toString()) as [number | string | null, number][];
+    const entries = JSON.parse(Buffer.from(bytes).toString()) as [number | string, number][];
     for (const [key, count] of entries) this.#count(slot, decodeKey(key), count);
     return false;
   }

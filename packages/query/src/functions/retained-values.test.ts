@@ -56,9 +56,9 @@ const OTHERS: readonly Shape[] = [
   ['long strings', BINARY, (_, next) => Buffer.from('x'.repeat(below(next, 300)))],
 ];
 
-function callOf(name: string, type: SqlType, hasTypedState = true): FunctionCall {
+function callOf(name: string, type: SqlType): FunctionCall {
   const parameters = name === 'percentile_disc' ? [PERCENT / 100, 0] : [PERCENT];
-  const flags = { isWhole: false, tracksRow: false, carries: false, hasTypedState };
+  const flags = { isWhole: false, tracksRow: false, carries: false };
   return { name, type, input: 0, parameters, ticksPerSecond: 1000, ...flags };
 }
 
@@ -187,12 +187,7 @@ function ofOneRange(name: string, type: SqlType, keys: readonly Key[]): number |
   return vectorValue(aggregator.result(1), 0) as number | null;
 }
 
-const VARIANTS: readonly (readonly [hasTypedState: boolean, settings: readonly Setting[]])[] = [
-  [true, []],
-  [true, ALL_LEAST],
-  [true, ALL_GREATEST],
-  [false, []],
-];
+const VARIANTS: readonly (readonly Setting[])[] = [[], ALL_LEAST, ALL_GREATEST];
 
 const cases = Object.keys(ORACLES).flatMap((name) =>
   (name.endsWith('percentile') ? NUMBERS : [...NUMBERS, ...OTHERS]).map(
@@ -202,8 +197,8 @@ const cases = Object.keys(ORACLES).flatMap((name) =>
 
 test.each(cases)('%s of %s', async (name, _, shape) => {
   const type = shape[1];
-  for (const [i, [hasTypedState, settings]] of VARIANTS.entries()) {
-    const call = callOf(name, type, hasTypedState);
+  const call = callOf(name, type);
+  for (const [i, settings] of VARIANTS.entries()) {
     const { results, inputs } = await withSettings(settings, async () => compute(call, shape));
     expect(
       results.map((value) => (value === null ? null : keyOf(value))),

@@ -130,7 +130,7 @@ const PARAMETERS: Readonly<Record<string, readonly number[]>> = {
 };
 
 /** Integers of 64 bits are compared as they are, not scaled. */
-function callOf(name: string, type: SqlType, hasTypedState = true): FunctionCall {
+function callOf(name: string, type: SqlType): FunctionCall {
   return {
     name,
     input: 0,
@@ -139,7 +139,6 @@ function callOf(name: string, type: SqlType, hasTypedState = true): FunctionCall
     ticksPerSecond: 1000,
     isWhole: false,
     tracksRow: false,
-    hasTypedState,
   };
 }
 
@@ -165,19 +164,12 @@ function sent(aggregator: Aggregator): {
   return decodeBatch(encodeBatch({ rows, columns: aggregator.partial(1) }));
 }
 
-/** Distinct aggregates have another form of state in a mixed cluster. */
-const splitCases = cases.flatMap(([name, types]) =>
-  types.flatMap((type) =>
-    (name.endsWith(' distinct') ? [true, false] : [true]).map(
-      (isTyped) => [name, type, isTyped] as const,
-    ),
-  ),
-);
+const splitCases = cases.flatMap(([name, types]) => types.map((type) => [name, type] as const));
 
 test.each(splitCases)(
-  '%s of type %i, typed state %s: merged partial states give the same result',
-  async (name, type, isTyped) => {
-    const call = callOf(name, type, isTyped);
+  '%s of type %i: merged partial states give the same result',
+  async (name, type) => {
+    const call = callOf(name, type);
     await fc.assert(
       fc.property(
         fc.array(inputOf(name, type), { minLength: 1, maxLength: ROWS_MAX }),

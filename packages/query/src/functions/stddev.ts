@@ -9,7 +9,7 @@
 import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import { grown } from './aggregator.ts';
-import { Level, type FunctionCall } from '@tdnode/contracts';
+import type { FunctionCall } from '@tdnode/contracts';
 import { sumDeviations } from '@tdnode/kernels';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { interpolate } from './interpolate.ts';
@@ -177,7 +177,7 @@ function define(
     ofNoRows: null,
     carries: of === 'Population',
     splits: 'no',
-    stored: { ...STORED_DISPERSION, ...(name !== 'stddev' && { level: Level.rollupFunctions }) },
+    stored: STORED_DISPERSION,
     doc: {
       usage: `${name}(column)`,
       description: `${of} ${measure}, as DOUBLE${of === 'Sample' ? '; NULL for a single value' : ''}.`,

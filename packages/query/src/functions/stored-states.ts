@@ -11,7 +11,7 @@ import {
   type SqlType,
   type Vector,
 } from '@tdnode/common';
-import { Level, TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
+import { TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
 import type { StateRecipe } from './aggregator.ts';
 import { valueOf } from './cells.ts';
 import type { CounterState } from './counter.ts';
@@ -75,8 +75,8 @@ export const STORED_SUM: StateRecipe = {
  * window's first value to its last, and those two values with their times. A query adds the parts
  * between windows.
  */
-function betweenEnds(name: string): Pick<StateRecipe, 'needs' | 'level'> {
-  return { needs: [name, 'first', 'first_time', 'last', 'last_time'], level: Level.rollupCounters };
+function betweenEnds(name: string): Pick<StateRecipe, 'needs'> {
+  return { needs: [name, 'first', 'first_time', 'last', 'last_time'] };
 }
 
 /** Its partial state is a `CounterState`, whose first two columns are also the state of a `FloatSum`. */

@@ -26,7 +26,7 @@ import {
   type SlotRanges,
 } from './aggregator.ts';
 import { isNull, wideValue } from './cells.ts';
-import { FloatSum, floatSumColumns } from './float-sum.ts';
+import { FloatSum, FLOAT_SUM_COLUMNS } from './float-sum.ts';
 import { asNumbers, countValues, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 import { checkedInteger, type IntegerResultType } from './checked-integer.ts';
@@ -254,13 +254,13 @@ export const sum: FunctionDefinition = {
     statistics: 'block sums',
     example: 'select sum(a) from st group by g',
   },
-  partialColumns: (call) => (isFloatType(call.type) ? floatSumColumns(call) : 1),
+  partialColumns: (call) => (isFloatType(call.type) ? FLOAT_SUM_COLUMNS : 1),
   accepts: isNumeric,
   result(type) {
     if (isFloatType(type)) return { type: SqlType.DOUBLE, bytes: 8 };
     return { type: isUnsignedType(type) ? SqlType.UBIGINT : SqlType.BIGINT, bytes: 8 };
   },
-  create: (call) => (isFloatType(call.type) ? new FloatSum(call) : new IntegerSum(call)),
+  create: (call) => (isFloatType(call.type) ? new FloatSum() : new IntegerSum(call)),
   resultOf: ([sums]) => sums,
 };
 

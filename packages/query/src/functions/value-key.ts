@@ -1,5 +1,5 @@
 /** Single values as keys of maps and sets, and as JSON: equal values have equal keys. */
-import { invalidOperation, type TagValue } from '@tdnode/common';
+import type { TagValue } from '@tdnode/common';
 import { fitsDouble } from './cells.ts';
 
 /** An integer is a bigint only beyond ±2⁵³. A string is its bytes in latin1. */
@@ -40,7 +40,7 @@ export function jsonOfKeys(
   keys: Pick<ReadonlySet<Key>, 'has'>,
 ): Buffer {
   if (!keys.has(Infinity) && !keys.has(-Infinity)) return Buffer.from(JSON.stringify(entries));
-  // JSON has no infinities, but every release parses ±1e999 as one. So write them as strings and
+  // JSON has no infinities, but `JSON.parse` reads ±1e999 as one. So write them as strings and
   // remove all quotes, which is safe because the keys are all doubles.
   const quoted = JSON.stringify(entries, (_, value: unknown) =>
     value === Infinity || value === -Infinity ? `${Math.sign(value)}e999` : value,
@@ -48,17 +48,9 @@ export function jsonOfKeys(
   return Buffer.from(quoted.replaceAll('"', ''));
 }
 
-/**
- * The inverse of `encodeKey`. Releases up to 0.5.0 may write ±2⁵³ as a bigint. They write both
- * infinities as null, for which this throws TaosError.
- */
-export function decodeKey(written: number | string | null): Key {
+/** The inverse of `encodeKey`. */
+export function decodeKey(written: number | string): Key {
   if (typeof written === 'number') return written;
-  if (written === null)
-    throw invalidOperation(
-      'value out of range',
-      'a dnode of release 0.5.0 or earlier cannot send an infinity for mode() or a distinct aggregate: upgrade it, or exclude infinities with where',
-    );
   const rest = written.slice(1);
-  return written.startsWith('t') ? rest : keyOf(BigInt(rest));
+  return written.startsWith('t') ? rest : BigInt(rest);
 }

@@ -31,7 +31,7 @@ export interface TargetAnalysis {
   /** What it has read, as text. */
   readonly counts: string;
   /**
-   * The measures of the target's part, if it has one and the cluster's feature level allows them.
+   * The measures of the target's part, if it has one.
    */
   readonly measures: TreeMeasures | undefined;
 }

@@ -1,6 +1,6 @@
 /** The planner gives vnodes only what every dnode of the cluster has. */
 import { SqlType } from '@tdnode/common';
-import { BUILD_LEVEL, Level, aggregateName, scalarName } from '@tdnode/contracts';
+import { BUILD_LEVEL, aggregateName, scalarName } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { column, query, queryAt, text } from '../../test/world.ts';
 import { allFunctions, functionForms } from '../functions/table.ts';
@@ -29,7 +29,7 @@ test('every function has a level', () => {
 });
 
 /** No function has this level, so each stands for one that is newer than the cluster. `queryAt` encodes the fragments at its level. */
-const BEFORE_ALL_FUNCTIONS = Level.base - 1;
+const BEFORE_ALL_FUNCTIONS = 0;
 
 test.each([
   'select abs(a), upper(s) from st order by ts',

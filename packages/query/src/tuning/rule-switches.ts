@@ -1,3 +1,15 @@
+/** The rules that give work to the vnodes, in `physical/` and `distribute/`. */
+const PUSH_DOWN_NAMES = [
+  'chooseVgroups',
+  'distribute',
+  'lowerPivot',
+  'pushAggregate',
+  'pushDistinctOn',
+  'pushSeries',
+  'pushTableCount',
+  'pushTop',
+] as const;
+
 /**
  * Every optimization that a plan is correct without. The comparison with DuckDB also runs with each
  * of them turned off.
@@ -29,15 +41,7 @@ const RULE_NAMES = [
   'nearIntoScan',
   'orderJoins',
   'postponeOuterJoin',
-  // Work for the vnodes, in `physical/` and `distribute/`
-  'chooseVgroups',
-  'distribute',
-  'lowerPivot',
-  'pushAggregate',
-  'pushDistinctOn',
-  'pushSeries',
-  'pushTableCount',
-  'pushTop',
+  ...PUSH_DOWN_NAMES,
 ] as const;
 
 export type RuleName = (typeof RULE_NAMES)[number];
@@ -46,6 +50,21 @@ export type RuleName = (typeof RULE_NAMES)[number];
 export const RULE_SWITCHES: ReadonlyMap<RuleName, { isOn: boolean }> = new Map(
   RULE_NAMES.map((name) => [name, { isOn: true }]),
 );
+
+/**
+ * For tests that compare two independent plans: while `run` runs, the vnodes only scan. This applies
+ * to every query that is planned on this thread meanwhile.
+ */
+export async function withoutPushDown<Result>(run: () => Promise<Result>): Promise<Result> {
+  const switches = PUSH_DOWN_NAMES.map((name) => RULE_SWITCHES.get(name)!);
+  const turnedOff = switches.filter(({ isOn }) => isOn);
+  for (const one of turnedOff) one.isOn = false;
+  try {
+    return await run();
+  } finally {
+    for (const one of turnedOff) one.isOn = true;
+  }
+}
 
 /** Returns a rule's result, or undefined if the rule is turned off. */
 export function unlessOff<Result>(name: RuleName, result: Result | undefined): Result | undefined {

@@ -5,11 +5,11 @@
  * `TDNODE_SEED` is the first case and `TDNODE_CASES` their number.
  */
 import type { DuckDBConnection, DuckDBInstance } from '@duckdb/node-api';
-import { Level } from '@tdnode/contracts';
 import { LocalCluster, type LocalDnode } from '@tdnode/testcluster';
 import { sql, isFull, NO_FAILOVER, type SqlResponse } from '@tdnode/testkit';
 import { Agent, request } from 'undici';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { withoutPushDown } from '../../src/tuning/rule-switches.ts';
 import { difference, type Row } from './compare.ts';
 import { makeDataSet, type DataSet } from './data.ts';
 import { connectTo, duckRows, isAmbiguous, mayLackMemory, openDuckDB } from './oracle.ts';
@@ -40,15 +40,13 @@ const cramped = new LocalCluster({ settings: { ...settings, queryBufferSize: 2 }
 /** With this memory, `sd` counts as large, so the planner looks at its tags and sends small sides to it. */
 const oneVgroup = { ...settings, maxVgroupsPerDb: 1, queryBufferSize: 12 };
 const undivided = new LocalCluster({ settings: oneVgroup });
-/** At this level, the vnodes run only scans and the lowest aggregates. */
-const central = new LocalCluster({
-  settings: { ...settings, maxFeatureLevel: Level.planParts - 1 },
-});
+/** Runs its cases without push-down. It is separate, because a dnode caches plans. */
+const central = new LocalCluster({ settings });
 /** Its two dnodes start each data set with one vgroup. */
 const splitting = new LocalCluster({ settings: oneVgroup });
 const LAYOUTS = [
   ['in one vgroup', undivided],
-  ['without parts', central],
+  ['without push-down', central],
   ['in split vgroups', splitting],
 ] as const;
 const clusters = [single, triple, cramped, undivided, central, splitting];
@@ -66,6 +64,18 @@ afterAll(async () => {
   for (const duck of connections) duck.closeSync();
   instance.closeSync();
 });
+
+function startsSplit(seed: number): boolean {
+  return seed % PER_SPLIT === 0;
+}
+
+function caseOf(seed: number): Case {
+  return makeCase(seed, ONLY ?? (startsSplit(seed) ? 'devices' : undefined));
+}
+
+function layoutOf(seed: number): (typeof LAYOUTS)[number] {
+  return LAYOUTS[seed % LAYOUTS.length]!;
+}
 
 /** Returns the rows, or the error message. */
 async function tdnodeRows(
@@ -123,13 +133,22 @@ test.each(slices)('cases %i to %i', async (from, to) => {
   for (const dnode of triple.dnodes)
     expect((await triple.stateOf(dnode))?.vnodes).toBeGreaterThan(0);
 
+  // The switches apply to the whole thread, so these runs come before all others.
+  const centralResults = new Map<number, Row[] | string>();
+  await withoutPushDown(async () => {
+    for (let seed = from; seed <= to; seed++) {
+      if (layoutOf(seed)[1] !== central) continue;
+      const one = caseOf(seed);
+      centralResults.set(seed, await tdnodeRows(central.first, db, one.td, one, data));
+    }
+  });
+
   const failed: number[] = [];
   let [nonEmpty, ambiguous] = [0, 0];
   let lastCramped: Promise<unknown> = Promise.resolve();
   let lastSplit: Promise<(Row[] | string)[]> = Promise.resolve([]);
   const check = async (duck: DuckDBConnection, seed: number): Promise<void> => {
-    const startsSplit = seed % PER_SPLIT === 0;
-    const one = makeCase(seed, ONLY ?? (startsSplit ? 'devices' : undefined));
+    const one = caseOf(seed);
     // The last of three dnodes has no mnode, and one of the vgroups.
     const { dnodes } = seed % 2 === 0 ? single : triple;
     const run = (text: string, dnode = dnodes.at(-1)!): Promise<Row[] | string> =>
@@ -141,9 +160,10 @@ test.each(slices)('cases %i to %i', async (from, to) => {
       const again = (): Promise<Row[] | string> => run(one.td);
       results.set('prepared', results.get('as generated')!.then(again).then(again));
     }
-    const [layout, other] = LAYOUTS[seed % LAYOUTS.length]!;
-    results.set(layout, run(one.td, other.dnodes.at(-1)));
-    if (startsSplit) {
+    const [layout, other] = layoutOf(seed);
+    const inLayout = centralResults.get(seed) ?? run(one.td, other.dnodes.at(-1));
+    results.set(layout, Promise.resolve(inLayout));
+    if (startsSplit(seed)) {
       lastSplit = lastSplit.then(() => duringSplit(db, () => run(one.td, splitting.dnodes.at(-1))));
       for (const [at, rows] of (await lastSplit).entries())
         results.set(`during a split, run ${at}`, Promise.resolve(rows));

@@ -29,7 +29,7 @@ export interface Step {
 export interface History extends Start {
   /** The feature level at which the steps begin. */
   readonly level: number;
-  /** The cluster is founded at an old level, its WAL is trimmed and a vgroup is split before the observers come. */
+  /** The cluster is founded at the oldest level, its WAL is trimmed and a vgroup is split before the observers come. */
   readonly isAged: boolean;
   readonly observers: readonly ObserverName[];
   readonly steps: readonly Step[];

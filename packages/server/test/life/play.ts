@@ -1,4 +1,5 @@
 /** Plays a history on a new cluster. The process must be simulated; see `main.ts`. */
+import { OLDEST_LEVEL } from '@tdnode/contracts';
 import { Dice, pause } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { CHANGES, CHANGES_UNDER_FAULTS, EVENTS, type EventName } from './events/all.ts';
@@ -15,8 +16,6 @@ import type { Check, Tally } from './observers/observer.ts';
 import { World } from './world.ts';
 
 const FIRST_TABLES = 3;
-/** An aged cluster is founded at this feature level, which is that of 0.5.0. */
-const OLD_LEVEL = 38;
 const AGEING = ['flush', 'insert', 'flush', 'split', 'insert', 'flush'] as const;
 /** Enough for every observer to act on the last event, even if it was right without. */
 const FINAL_ROUNDS = 8;
@@ -94,7 +93,7 @@ class Play {
     const world = this.#world;
     const { seed, level, isAged, observers } = this.#history;
     const dice = new Dice(seed);
-    await world.open(isAged ? OLD_LEVEL : level);
+    await world.open(isAged ? OLDEST_LEVEL : level);
     for (const [at, name] of NAMES.slice(0, FIRST_TABLES).entries())
       await createTable(world, name, SITES[at % SITES.length]!, dice);
     if (isAged) for (const event of AGEING) await EVENTS[event].play(world, dice);

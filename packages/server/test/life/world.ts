@@ -1,4 +1,3 @@
-import { Level } from '@tdnode/contracts';
 import { LocalCluster, type LocalDnode, type Settings } from '@tdnode/testcluster';
 import { FastClock, pause } from '@tdnode/testkit';
 import { expect } from 'vitest';
@@ -95,10 +94,7 @@ export class World {
     await this.join({ maxFeatureLevel: level });
     while (this.dnodes.length < dnodes) await this.join();
     await this.settle(() => this.expectMnodes());
-    const { max_size: _, ...unlimited } = options;
-    await this.run(
-      `create database d ${printOptions(level < Level.sizeLimits ? unlimited : options)}`,
-    );
+    await this.run(`create database d ${printOptions(options)}`);
     await this.createLike('r');
     const columns = `ts timestamp, v bigint, pad varchar(${MAX_PAD}), w int`;
     await this.run(`create stable m (${columns}) tags (site varchar(8)) keep ${KEEP_DAYS}`);

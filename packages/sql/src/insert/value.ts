@@ -97,10 +97,7 @@ function ifValid(converted: Converted | undefined): Converted | undefined {
   return converted?.reason === undefined ? converted : undefined;
 }
 
-/**
- * Refuses the extreme of an integer type (see `isExtreme`). Dialect 2 does so, like TDengine 2.1,
- * and so does any insert while a dnode of an earlier release could read it as NULL.
- */
+/** Refuses the extreme of an integer type (see `isExtreme`), as dialect 2 does like TDengine 2.1. */
 export function withoutExtreme(converted: Converted, type: SqlType): Converted {
   const isRefused = converted.reason === undefined && isExtreme(type, converted.value);
   return isRefused ? overflowOf(type) : converted;

@@ -1,6 +1,6 @@
 /**
  * A comment that marks the next number or string as a bound value. Stored statements and
- * subscriptions are only text, and a value must keep its meaning there. Older releases skip it.
+ * subscriptions are only text, and a value must keep its meaning there.
  */
 import { SLASH } from './ascii.ts';
 import { Lexer } from './lexer.ts';

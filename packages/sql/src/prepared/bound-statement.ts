@@ -155,8 +155,7 @@ export class BoundStatement {
 
   /**
    * The statement as text alone, without `Bindings`: UTF-8, except for the bytes that an insert
-   * stores. With `hasMarks`, values get `BOUND_MARK` where they need it. Older releases ignore
-   * those marks.
+   * stores. With `hasMarks`, values get `BOUND_MARK` where they need it.
    */
   toBytes({ hasMarks }: { readonly hasMarks: boolean }): Buffer {
     if (this.#isInsert && this.#needsCasts()) return this.#toRawBytes();

@@ -26,7 +26,6 @@ export function printStoredView(
   text: string,
 ): string {
   const name = printTableName({ db, name: table.name });
-  // The default is left out, because earlier releases cannot parse the clause.
   const clause = security === 'invoker' ? printSecurity(security) : '';
   return `create view ${name}${printColumns(columns)}${clause} as ${text.slice(select.start, select.end)}`;
 }

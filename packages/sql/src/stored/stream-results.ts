@@ -50,7 +50,7 @@ export function isBasicStream(form: StreamForm, readsSupertable: boolean): boole
 /**
  * Returns the select items that a basic stream stores after the window's start. `tags` are those of
  * its source. `tbname` or a tag is stored as a column only if it has an alias, and the result table
- * has a column of that name; tables from before level `streamAliases` do not.
+ * has a column of that name; those that releases before 0.6.0 have created do not.
  */
 export function basicResults(
   { items, partitionBy }: SelectBranch,

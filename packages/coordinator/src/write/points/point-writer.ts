@@ -35,7 +35,6 @@ export interface PointWriterOptions extends PointSettings {
   readonly mnode: MnodeService;
   readonly vnodes: VnodeService;
   readonly clock: Clock;
-  readonly featureLevel: () => number;
   /** The memory for the series of all databases. */
   readonly cacheBytes: number;
   /** Whether the buffers of a request are kept for the next. */

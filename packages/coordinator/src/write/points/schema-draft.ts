@@ -2,7 +2,9 @@
 import {
   COLUMN_NAME_MAX,
   OVERFLOW_TAG,
+  ROW_BYTES_MAX,
   SqlType,
+  TAG_BYTES_MAX,
   declaredType,
   isPseudoColumn,
   isStringType,
@@ -14,7 +16,6 @@ import {
   growthAction,
   printNewTable,
   schemaSize,
-  type ByteLimits,
   type ColumnShape,
   type SchemaSize,
 } from '@tdnode/sql';
@@ -24,14 +25,6 @@ import type { Supertable } from './supertable.ts';
 /** A field or tag that one point needs added or widened, under the name that it was sent with. */
 export interface Need extends ColumnShape {
   readonly role: Role;
-}
-
-/** What the settings and the feature level decide of a schema. */
-export interface SchemaRules extends ByteLimits {
-  /** The time column of a new supertable, unless a field or tag has that name. */
-  readonly timeName: string;
-  /** Whether a supertable may get `OVERFLOW_TAG`. */
-  readonly allowsOverflow: boolean;
 }
 
 /** The changes for one point, while they are checked. */
@@ -56,7 +49,7 @@ const PLACEHOLDER: ColumnShape = { name: PLACEHOLDER_TAG, type: SqlType.NCHAR, b
 export class SchemaDraft {
   readonly #measurement: string;
   readonly #stored: Supertable;
-  readonly #rules: SchemaRules;
+  readonly #timeName: string;
   /** By the names that points use. */
   readonly #changes = {
     field: new Map<string, ColumnShape>(),
@@ -66,11 +59,11 @@ export class SchemaDraft {
   #size: SchemaSize;
   #addsOverflowTag = false;
 
-  constructor(measurement: string, stored: Supertable, rules: SchemaRules) {
+  constructor(measurement: string, stored: Supertable, timeName: string) {
     const { columns, tags } = stored.schema;
     this.#measurement = measurement;
     this.#stored = stored;
-    this.#rules = rules;
+    this.#timeName = timeName;
     this.#names = new Set([PLACEHOLDER, OVERFLOW_TAG, ...columns, ...tags].map(({ name }) => name));
     this.#size = schemaSize({ columns: columns.length === 0 ? [TIME] : columns, tags });
   }
@@ -133,8 +126,7 @@ export class SchemaDraft {
         .map((action) => `alter table ${table} ${action}`);
     }
     if (columns.length === 0) return [];
-    let time =
-      [this.#rules.timeName, '_ts', '_time'].find((name) => !this.#names.has(name)) ?? '__time';
+    let time = [this.#timeName, '_ts', '_time'].find((name) => !this.#names.has(name)) ?? '__time';
     while (this.#names.has(time)) time = `_${time}`;
     const shape = {
       columns: [{ ...TIME, name: time }, ...columns],
@@ -186,7 +178,7 @@ export class SchemaDraft {
       return `the name of ${role} ${JSON.stringify(name)} has a control character`;
     if (need.bytes > LONGEST[role])
       return `${what} is longer than ${LONGEST[role]} ${need.type === SqlType.NCHAR ? 'characters' : 'bytes'}`;
-    const limit = exceededLimit({ ...size, tags: Math.max(size.tags, 1) }, this.#rules);
+    const limit = exceededLimit({ ...size, tags: Math.max(size.tags, 1) });
     return limit && `"${this.#measurement}" has no room for ${what}: ${limit}`;
   }
 
@@ -202,8 +194,7 @@ export class SchemaDraft {
         : change,
     );
     const { columnBytes, tagBytes } = this.#size;
-    const room =
-      role === 'field' ? this.#rules.rowBytesMax - columnBytes : this.#rules.tagBytesMax - tagBytes;
+    const room = role === 'field' ? ROW_BYTES_MAX - columnBytes : TAG_BYTES_MAX - tagBytes;
     return rowBytes(padded) - rowBytes(exact) <= room ? padded : exact;
   }
 }

@@ -7,7 +7,7 @@ import { forbiddenSeries } from '../../tables/series-tables.ts';
 import type { FieldColumn } from '../rows/field-column.ts';
 import { withOverflow } from './overflow.ts';
 import type { PointRows } from './point-batch.ts';
-import { SchemaDraft, type Need, type SchemaRules } from './schema-draft.ts';
+import { SchemaDraft, type Need } from './schema-draft.ts';
 import type { SeriesKey } from './series-key.ts';
 import { isPermitted, tagValuesOf, type Supertable } from './supertable.ts';
 import type { UsedMeasurements } from './used-measurements.ts';
@@ -33,7 +33,8 @@ export interface Growth {
 export interface GrowthContext {
   /** The supertable's name as SQL. */
   readonly table: string;
-  readonly rules: SchemaRules;
+  /** The time column of a new supertable, unless a field or tag has that name. */
+  readonly timeName: string;
   /**
    * Returns the key of a series that has no table yet, undefined if it has one, or a reason for
    * refusing its rows.
@@ -60,7 +61,7 @@ function mayNeedGrowth({ filled, column, maxTextBytes }: FieldColumn): boolean {
  */
 export function planGrowth(
   rows: PointRows,
-  { table, rules, keyOf, frozenReason }: GrowthContext,
+  { table, timeName, keyOf, frozenReason }: GrowthContext,
 ): Growth {
   const stored = rows.stored!;
   let draft: SchemaDraft | undefined;
@@ -81,11 +82,11 @@ export function planGrowth(
       admitted.set(series, { series, key, tags });
       continue;
     }
-    draft ??= new SchemaDraft(rows.name, stored, rules);
+    draft ??= new SchemaDraft(rows.name, stored, timeName);
     const needs = fieldNeeds(growing, row, draft, stored);
     const placed =
       typeof key === 'object' && tags === undefined
-        ? placeTags(key, stored, draft, rules)
+        ? placeTags(key, stored, draft)
         : { values: tags, needs: [], needsOverflowTag: false };
     const { values, needsOverflowTag } = placed;
     if (typeof values === 'string') {
@@ -173,15 +174,10 @@ interface PlacedTags {
 }
 
 /** Plans the tags of a series that does not fit the supertable as it is. */
-function placeTags(
-  key: SeriesKey,
-  stored: Supertable,
-  draft: SchemaDraft,
-  { allowsOverflow }: SchemaRules,
-): PlacedTags {
+function placeTags(key: SeriesKey, stored: Supertable, draft: SchemaDraft): PlacedTags {
   const needs = tagNeeds(key, draft);
   // A locked schema gets no overflow tag, so that the refusal names the series' own label.
-  const hasOverflow = stored.overflowTag !== undefined || (allowsOverflow && !stored.isLocked);
+  const hasOverflow = stored.overflowTag !== undefined || !stored.isLocked;
   const misfits = key.hasLabels && hasOverflow ? draft.misfits(needs) : new Set<string>();
   if (misfits.size === 0) return { values: undefined, needs, needsOverflowTag: false };
   return {

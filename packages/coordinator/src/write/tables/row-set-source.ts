@@ -52,14 +52,9 @@ import type { TimeOptions } from '../rows/row-order.ts';
 export interface RowSetEnvironment {
   readonly cache: CatalogCache;
   readonly loader: TableLoader;
-  readonly featureLevel: () => number;
   readonly payloads: Payloads;
   readonly account: Account;
   readonly nowMs: number;
-  /**
-   * The write's options for duplicates, or none if the cluster's feature level is too low for them.
-   */
-  readonly duplicates: DuplicateOptions;
   /** For times in tags that are given as text. */
   readonly zone: TimeZone;
   /** Undefined for a copy, which has the rows of its original whatever their age. */
@@ -118,7 +113,7 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     const memory = new WriteMemory();
     memory.account = account;
     try {
-      const expected = new ExpectedTags(this.#environment);
+      const expected = new ExpectedTags(this.#environment.cache);
       const found = this.#findTables(expected);
       if (!('uids' in found)) return this.#load(found);
       const groups = this.#copy(found, memory);
@@ -148,7 +143,7 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     let discarded = discardedRows;
     for (const rows of this.#repeats.values()) discarded += rows;
     let result = discarded === 0 ? this.#result : { ...this.#result, discarded };
-    if (result.imported !== undefined && this.#environment.duplicates.countsDiscarded === true)
+    if (result.imported !== undefined && this.#write.countsDiscarded === true)
       result = { ...result, imported: { ...result.imported, discarded } };
     return this.oldRows?.addTo(result) ?? result;
   }
@@ -326,12 +321,12 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     targets: Targets,
     stored: Progress['storedTables'],
   ): readonly VgroupSubmit[] {
-    const { cache, payloads, nowMs, duplicates } = this.#environment;
+    const { cache, payloads, nowMs } = this.#environment;
     for (const [{ database }, rows] of groups) {
       const marginOf = (row: number): number =>
         stored?.has(targets.uids[rows.series[row]!]!) === true ? 0 : RETRY_MARGIN_SECONDS;
       rows.complete();
-      checkNumbers(rows, 'column', this.#environment.featureLevel());
+      checkNumbers(rows, 'column');
       if (!this.#write.isPartial) requireNoRefusal(rows, targets, ErrorCode.TSC_INVALID_OPERATION);
       const options = cache.databaseOptions(database);
       // A rollup has its own `keep`, and its expired states are updated until they are removed.
@@ -353,10 +348,10 @@ export class RowSetSource implements WriteSource<RowsWritten> {
       this.#result = { ...this.#result, imported: { refusals: byReason(groups.values()) } };
     // If no row has a NULL, `nullErases` changes nothing. Turning it off saves the vnode from
     // looking for stored rows.
-    const nullErases = duplicates.nullErases === true && [...groups.values()].some(hasNull);
+    const nullErases = this.#write.nullErases === true && [...groups.values()].some(hasNull);
     payloads.begin();
     for (const [schema, rows] of groups) {
-      const options = this.#optionsOf(schema, rows, { ...duplicates, nullErases });
+      const options = this.#optionsOf(schema, rows, { ...this.#write, nullErases });
       if (options.rule === 'overwrite') sendNullColumns(rows);
       payloads.add(rows, targets, options, stored);
       if (options.rule === 'ignore') payloads.countRepeats(this.#repeats);

@@ -25,7 +25,7 @@ export interface ScanCounts extends DiskReads {
   readonly rows: number;
 }
 
-/** The fields of `ScanCounts`, in wire order. Releases before 0.7.0 send and read only the first five. */
+/** The fields of `ScanCounts`, in wire order. */
 const COUNT_FIELDS = [
   'tables',
   'newestRows',

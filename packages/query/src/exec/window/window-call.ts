@@ -51,8 +51,6 @@ export class WindowCall {
       isWhole: true,
       tracksRow: false,
       carries: false,
-      hasExactState: true,
-      hasTypedState: true,
       hasWideState: isWideType(type),
     };
   }
