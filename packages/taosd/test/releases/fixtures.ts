@@ -51,6 +51,9 @@ export interface Fixture {
   readonly accessTokens: readonly string[];
   /** For `transfers` and `corrections`, which also have a `time`: the token of their pipes. */
   readonly pipeToken: string;
+  /** For `statements`: the answers in the dropped databases, and for 0.6.0 in the undropped supertable. */
+  readonly droppedAnswers: Fixture['answers'];
+  readonly undropAnswers: Fixture['answers'];
 }
 
 /** Unpacks a fixture for the running test. */
@@ -147,7 +150,11 @@ export function startAt(dnode: Taosd, time: number): Promise<void> {
 export const valuesOf = async (dnode: Taosd, table: string): Promise<unknown[]> =>
   (await sql(dnode, `select v from ${table} order by v`)).flat();
 
-export async function expectRecorded(dnode: Taosd, { answers }: Fixture): Promise<void> {
+/** Checks the results of all queries on one dnode. */
+export async function expectRecorded(
+  dnode: Taosd,
+  { answers }: Pick<Fixture, 'answers'>,
+): Promise<void> {
   for (const [query, rows] of Object.entries(answers)) {
     // The release that recorded the result left out the group of NULL.
     const comparable = query.replace(' group by path ', ' where path is not null group by path ');

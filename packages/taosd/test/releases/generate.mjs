@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Writes the fixtures of upgrade.test.ts with the programs of a release.
+// Writes the fixtures of upgrade.test.ts and stored-statements.test.ts with the programs of a release.
 //
 //   mkdir <build> && git archive <commit> | tar -x -C <build> && (cd <build> && npm install)
 //   node --import ./scripts/typescript/register.mjs packages/taosd/test/releases/generate.mjs <build> <commit> [scenario ...]
@@ -8,6 +8,7 @@
 // or a dump, and expected.json: the dnodes' ports, and queries with the rows that the release returned.
 // The scenario `features` needs 0.2.0 or later, `transfers` 0.3.0 and `corrections` 0.4.0; the last two also need mosquitto.
 // Their archives also hold a backup target. `undos` needs 0.5.0, `customers` 0.6.0, and `limits` 0.7.0.
+// `statements` needs 0.6.0 or 0.7.0, and `grants` 0.5.0. Both have a backup target, and `statements` also a dump.
 // Generating needs 212 ports on loopback from PORT or 9030; the test runs on any ports.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,10 +18,22 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, constants } from 'node:zlib';
-import { TaosdProcess, configText } from '@tdnode/launch';
+import { PortOffset, TaosdProcess, configText } from '@tdnode/launch';
+import { Client } from 'pg';
 import { HttpStream } from '../../../http/test/http-stream.ts';
 import { ProtocolClient } from '../../../protocols/test/protocol-client.ts';
 import { TmqClient } from '../../../websocket/test/tmq-client.ts';
+import {
+  TAGGED_TABLES,
+  UNDROP_QUERIES,
+  databasesOf,
+  grantStatementsOf,
+  nativeStatementsOf,
+  postgresStatementsOf,
+  statementQueriesOf,
+  tagSetStatements,
+  undropStatements,
+} from './statement-workload.mjs';
 import {
   BACKUP_KEY,
   CONSUMED_ROWS,
@@ -76,6 +89,8 @@ const SCENARIOS = {
   undos: { count: 1, signal: 'SIGKILL', write: generateUndos },
   customers: { count: 1, signal: 'SIGKILL', write: generateCustomers },
   limits: { count: 1, signal: 'SIGKILL', write: generateLimits },
+  statements: { count: 1, signal: 'SIGKILL', write: generateStatements },
+  grants: { count: 1, signal: 'SIGKILL', write: generateGrants },
 };
 
 const [build, release, ...chosen] = process.argv.slice(2);
@@ -115,6 +130,10 @@ class Dnode {
 
   get rest() {
     return `http://127.0.0.1:${this.port + 11}`;
+  }
+
+  get postgresPort() {
+    return this.port + PortOffset.postgres;
   }
 
   async start() {
@@ -225,6 +244,12 @@ function archive(name, root, entries, expected) {
   process.stdout.write(`${release}/${name}.tar.br: ${bytes.length} bytes\n`);
 }
 
+/** Writes `<root>/dump`. */
+function dumpAll(root, dnode) {
+  const words = ['-h', 'localhost', '-P', String(dnode.port), '-o', 'dump', '-A'];
+  execFileSync(process.execPath, [program('taosdump'), ...words], { cwd: root });
+}
+
 async function generate(name, root, dnodes) {
   const { count, signal, hasDump } = SCENARIOS[name];
   const [first, ...others] = dnodes;
@@ -241,8 +266,7 @@ async function generate(name, root, dnodes) {
   for (const statement of statementsOf(1, count)) await first.rows(statement);
   const answers = await record(first, QUERIES);
   if (hasDump) {
-    const words = ['-h', 'localhost', '-P', String(first.port), '-o', 'dump', '-A'];
-    execFileSync(process.execPath, [program('taosdump'), ...words], { cwd: root });
+    dumpAll(root, first);
     archive('dump', root, ['dump'], { ports: [], answers });
   }
   Object.assign(answers, await record(first, ['show databases']));
@@ -485,6 +509,73 @@ async function generateLimits(name, root, [dnode]) {
   const answers = await record(dnode, LIMIT_QUERIES);
   await dnode.stop(SCENARIOS[name].signal);
   archive(name, root, [dnode.name], { ports: [dnode.port], answers, time: Date.now() });
+}
+
+async function runInPostgres(dnode, db, statements) {
+  const client = new Client(`postgresql://root:taosdata@127.0.0.1:${dnode.postgresPort}/${db}`);
+  await client.connect();
+  try {
+    for (const statement of statements) await client.query(statement);
+  } finally {
+    await client.end();
+  }
+}
+
+/** Leaves tag sets, and an undrop that the mnode has only in its WAL. Neither is in a backup or dump. */
+async function leaveOldRecords(dnode) {
+  for (const statement of [...tagSetStatements(), ...undropStatements()])
+    await dnode.rows(statement, '?dialect=3');
+  for (let g = 0; g < TAGGED_TABLES; g++)
+    await untilRows(dnode, `explain select v from tagged.m where g = ${g}`, 'tags choose 1 of 4');
+  return record(dnode, UNDROP_QUERIES);
+}
+
+/** The rounds are stored as in `generateFeatures`. */
+async function generateStatements(name, root, [dnode]) {
+  addBackupTarget(root, dnode);
+  dnode.configure({ postgresHost: '127.0.0.1', postgresPort: dnode.postgresPort, backupWal: 0 });
+  const [answers, droppedAnswers] = [{}, {}];
+  for (const round of [0, 1]) {
+    await dnode.stop('SIGTERM');
+    await dnode.start();
+    const { kept, dropped } = databasesOf(round);
+    for (const statement of nativeStatementsOf(round)) await dnode.rows(statement, '?dialect=3');
+    for (const db of [kept, dropped]) {
+      await runInPostgres(dnode, db, postgresStatementsOf(db));
+      await untilRows(dnode, `select count(*) from ${db}.sums`, '[[2]]');
+    }
+    Object.assign(answers, await record(dnode, statementQueriesOf(kept)));
+    Object.assign(droppedAnswers, await record(dnode, statementQueriesOf(dropped)));
+    await dnode.rows(`drop database ${dropped}`);
+  }
+  await dnode.rows('backup cluster');
+  dumpAll(root, dnode);
+  const undropAnswers = release === '23370ccc' ? await leaveOldRecords(dnode) : undefined;
+  await dnode.stop(SCENARIOS[name].signal);
+  const expected = {
+    ports: [dnode.port],
+    answers,
+    droppedAnswers,
+    undropAnswers,
+    time: Date.now(),
+  };
+  archive(name, root, [dnode.name, 'backups', 'dump'], expected);
+}
+
+/** The rounds are stored as in `generateFeatures`. */
+async function generateGrants(name, root, [dnode]) {
+  addBackupTarget(root, dnode);
+  dnode.configure({ backupWal: 0 });
+  for (const round of [0, 1]) {
+    await dnode.stop('SIGTERM');
+    await dnode.start();
+    for (const statement of grantStatementsOf(round)) await dnode.rows(statement, '?dialect=3');
+  }
+  await dnode.rows('backup cluster');
+  const answers = await record(dnode, ['show user privileges']);
+  await dnode.stop(SCENARIOS[name].signal);
+  const expected = { ports: [dnode.port], answers, time: Date.now() };
+  archive(name, root, [dnode.name, 'backups'], expected);
 }
 
 for (const name of chosen.length > 0 ? chosen : Object.keys(SCENARIOS)) {
