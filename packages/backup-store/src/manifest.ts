@@ -25,7 +25,7 @@ export interface VgroupBackup {
    */
   readonly dnodeId: number;
   readonly version: number;
-  /** Identifies the WAL record of that version. Release 0.2.0 wrote none. */
+  /** Identifies the WAL record of that version. Backups of 0.2.0 have none. */
   readonly proof?: RecordProof | undefined;
   readonly files: readonly StoredFile[];
 }
@@ -48,7 +48,7 @@ export interface Taken {
 export interface DatabaseBackup extends Taken, Listed {
   readonly id: string;
   readonly db: string;
-  /** See `databaseId`. Release 0.2.0 wrote none. */
+  /** See `databaseId`. Backups of 0.2.0 have none. */
   readonly dbId?: string;
   /** The snapshots have all that was acknowledged before this time. Omitted below feature level 37. */
   readonly beganAt?: number;
@@ -110,7 +110,7 @@ export interface WalIndex {
   readonly chunks: readonly WalChunk[];
   /** The last archived version of each vgroup, and of the mnode as vgroup 1. */
   readonly positions: Readonly<Record<number, number>>;
-  /** Identifies the records at `positions`. Release 0.2.0 wrote none. */
+  /** Identifies the records at `positions`. Backups of 0.2.0 have none. */
   readonly proofs?: Readonly<Record<number, RecordProof>>;
   /** The hidden vgroups that are archived to their end, with the number of their last table change. */
   readonly drained?: Readonly<Record<number, number>>;

@@ -1,13 +1,13 @@
 /** A delete or `drop series` over many measurements is one change for `undo`. */
-import { startCluster, type ClusterOptions } from '@tdnode/testcluster';
+import { startCluster } from '@tdnode/testcluster';
 import { objectsOf, sql } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 
 const SECOND = Math.floor(Date.now() / 1000) - 3600;
 
 /** Each measurement has one point of host `a` and one of host `b`. */
-async function open(measurements: number, options: ClusterOptions = {}) {
-  const cluster = await startCluster({ settings: { sqlDialect: 3 }, ...options });
+async function open(measurements: number) {
+  const cluster = await startCluster({ settings: { sqlDialect: 3 } });
   const dnode = cluster.first;
   const post = async (path: string, body: string | URLSearchParams): Promise<string> => {
     const headers = { authorization: `Basic ${btoa('root:taosdata')}` };

@@ -1,5 +1,5 @@
 /** Remote write and OTLP keep every label that Prometheus keeps, and remote read returns it unchanged. */
-import { startCluster, startDnode } from '@tdnode/testcluster';
+import { startDnode } from '@tdnode/testcluster';
 import { beforeAll, expect, test } from 'vitest';
 import { ProtocolClient, type Reply } from './protocol-client.ts';
 

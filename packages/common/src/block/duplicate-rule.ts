@@ -23,7 +23,7 @@ export const FIRST_VALUES = -1;
  */
 export const MAX_COMBINED_BYTES = 32 * 1024 * 1024;
 
-/** The HTTP response header with the number of discarded rows, which older clients ignore. */
+/** The HTTP response header with the number of discarded rows. */
 export const DISCARDED_HEADER = 'x-taos-discarded';
 
 /** What a writer asks for. */

@@ -7,7 +7,7 @@ import { invalidOperation } from './taos-error.ts';
  */
 export type MissingHistory = 'warning' | 'error';
 
-/** The request header that sets it on the shell's port. Releases before 0.5.0 ignore it. */
+/** The request header that sets it on the shell's port. */
 export const MISSING_HISTORY_HEADER = 'x-taos-missing-history';
 
 /** Reads its value. Throws TSC_INVALID_OPERATION. */

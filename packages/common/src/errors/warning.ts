@@ -1,4 +1,4 @@
-/** The HTTP response header with the warning about a result, which older clients ignore. */
+/** The HTTP response header with the warning about a result. */
 export const WARNING_HEADER = 'x-taos-warning';
 
 /** Returns its value: the text with percent escapes for all but printable ASCII. */

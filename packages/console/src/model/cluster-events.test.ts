@@ -41,6 +41,10 @@ const state = (...vnodes: Vnode[]): ClusterState => ({
   },
   vnodes: Object.fromEntries(vnodes.map((one) => [`${one.vgId}@${one.dnode}`, one])),
   statements: {},
+  disks: {},
+  peers: {},
+  memory: {},
+  compaction: {},
 });
 
 test('vnodes that move together produce one event per step', () => {

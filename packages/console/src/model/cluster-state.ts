@@ -103,11 +103,10 @@ export interface ClusterState {
   readonly databases: Readonly<Record<string, Database>>;
   readonly vnodes: Readonly<Record<string, Vnode>>;
   readonly statements: Readonly<Record<string, StatementCounts>>;
-  /** The rest is omitted by older dnodes. */
-  readonly disks?: Readonly<Record<string, Disk>>;
-  readonly peers?: Readonly<Record<string, Peer>>;
-  readonly memory?: Readonly<Record<string, MemoryPart>>;
-  readonly compaction?: Readonly<Record<string, { readonly bytes: number }>>;
+  readonly disks: Readonly<Record<string, Disk>>;
+  readonly peers: Readonly<Record<string, Peer>>;
+  readonly memory: Readonly<Record<string, MemoryPart>>;
+  readonly compaction: Readonly<Record<string, { readonly bytes: number }>>;
 }
 
 /** A line of the stream. */

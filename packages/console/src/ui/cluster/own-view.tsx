@@ -9,7 +9,7 @@ export function OwnView({ state }: { readonly state: ClusterState }) {
     <section class="own-view" aria-label={words.ownView}>
       <h2>{words.ownView}</h2>
       <ul class="availability">
-        {Object.values(state.peers ?? {}).map(({ endPoint, isReachable }) => (
+        {Object.values(state.peers).map(({ endPoint, isReachable }) => (
           <li key={endPoint} data-risk={isReachable ? 'none' : 'unavailable'}>
             {isReachable ? words.reachable(endPoint) : words.unreachable(endPoint)}
           </li>

@@ -74,7 +74,7 @@ export function HealthPage({ live, session }: Props) {
 function KeyMetrics({ live, rates }: { readonly live: Live; readonly rates: readonly KindRate[] }) {
   const { health, cluster } = useWords();
   const rows = live.rates.rates.at(-1)?.perSecond ?? 0;
-  const backlog = live.state?.compaction?.['backlog']?.bytes ?? 0;
+  const backlog = live.state?.compaction['backlog']?.bytes ?? 0;
   const metrics = [
     [shortCount(Math.round(rows)), cluster.rowsPerSecond],
     [rates.reduce((sum, rate) => sum + rate.perSecond, 0).toFixed(1), health.all],

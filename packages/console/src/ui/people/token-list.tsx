@@ -54,8 +54,6 @@ function createToken(
 
 function limitText(people: Words['people'], { inflow, limited_to: limit }: Row): string {
   if (inflow) return `inflow ${inflow}`;
-  // An mnode of an earlier release does not list limits.
-  if (limit === undefined) return '?';
   return limit ? String(limit) : people.limits.unlimited;
 }
 
