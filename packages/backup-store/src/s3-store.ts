@@ -68,9 +68,7 @@ export class S3Store implements ObjectStore {
 
   /** Returns the object's bytes. */
   async #putWhole(key: string, chunks: Chunks, signal: AbortSignal): Promise<Buffer> {
-    const all: Uint8Array[] = [];
-    for await (const chunk of chunks) all.push(chunk);
-    const body = Buffer.concat(all);
+    const body = Buffer.concat(await Array.fromAsync(chunks));
     const input = { ...this.#place(key), ...withChecksum(body) };
     await this.#client.request(
       { action: 'write', key, bytes: body.length, signal },

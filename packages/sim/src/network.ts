@@ -55,7 +55,8 @@ export class SimNetwork {
   send(from: ReplicaId, to: ReplicaId, parts: readonly Uint8Array[], afterMs: number): void {
     if (this.#isCut(from, to) || this.#random.next() < this.faults.drop) return;
     const number = ++this.#sent;
-    const frame = concat(parts);
+    // The frame gets a buffer of its own, because the sender may reuse the parts.
+    const frame = new Uint8Array(Buffer.concat(parts));
     const copies = this.#random.next() < this.faults.repeat ? 2 : 1;
     const kept = copies > 1 ? new Uint8Array(frame) : frame;
     for (let i = 0; i < copies; i++) {
@@ -117,17 +118,4 @@ export class SimNetwork {
 /** The map key of a directed link. */
 function linkKey(from: ReplicaId, to: ReplicaId): number {
   return from * 2 ** 26 + to;
-}
-
-/** Copies the parts into a new buffer, because the sender may reuse them. */
-function concat(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  let length = 0;
-  for (const part of parts) length += part.length;
-  const frame = new Uint8Array(length);
-  let at = 0;
-  for (const part of parts) {
-    frame.set(part, at);
-    at += part.length;
-  }
-  return frame;
 }

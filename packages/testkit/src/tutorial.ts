@@ -168,5 +168,5 @@ export function matchesOutput(expected: readonly string[], output: readonly stri
 const pattern = (line: string): string =>
   `${line
     .split(/(?:(?<! ) +)?… */u)
-    .map((part) => part.replaceAll(/[.*+?^${}()|[\]\\]/gu, '\\$&'))
+    .map((part) => RegExp.escape(part))
     .join('.*')}\n`;

@@ -172,11 +172,7 @@ function branchOf(operands: readonly Operand[], points: PointSource, scope: Scop
 
 /** The branches of the operands, with their values of one series and time in one row. */
 function joined(operands: readonly Operand[], points: PointSource, scope: Scope): Branch {
-  const groups = new Map<string, Operand[]>();
-  for (const operand of operands) {
-    const key = branchKey(operand);
-    if (groups.get(key)?.push(operand) === undefined) groups.set(key, [operand]);
-  }
+  const groups = Map.groupBy(operands, (operand) => branchKey(operand));
   const branches = Array.from(groups.values(), (group) => branchOf(group, points, scope));
   if (branches.length === 1) return branches[0]!;
   const { query } = scope;

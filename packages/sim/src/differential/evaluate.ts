@@ -169,14 +169,7 @@ export function percentile(rows: readonly Row[], percent: number): number | null
 
 /** Groups rows by key, in order of first appearance. */
 export function groupsOf<K>(rows: readonly Row[], key: (row: Row) => K): [K, Row[]][] {
-  const found = new Map<K, Row[]>();
-  for (const row of rows) {
-    const of = key(row);
-    const list = found.get(of);
-    if (list === undefined) found.set(of, [row]);
-    else list.push(row);
-  }
-  return [...found];
+  return [...Map.groupBy(rows, key)];
 }
 
 /** Splits the rows before each one for which `isNew` is true. */
