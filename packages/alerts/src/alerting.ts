@@ -66,8 +66,10 @@ export class Alerting {
     const { evaluator, senders } = this.#leadership;
     evaluator.tick();
     for (const name of store.targets()) {
-      const sender = senders.get(name) ?? new TargetSender(name, store, this.#options);
-      senders.set(name, sender);
+      const sender = senders.getOrInsertComputed(
+        name,
+        () => new TargetSender(name, store, this.#options),
+      );
       void sender.tick();
     }
     return store.queues.size > 0 || store.rules().length > 0;

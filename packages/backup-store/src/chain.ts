@@ -72,8 +72,7 @@ export class ChainChecker {
 
   #list(prefix: string): Promise<StoredObject[]> {
     const { store, signal } = this.#repository;
-    if (!this.#listings.has(prefix)) this.#listings.set(prefix, store.list(prefix, signal));
-    return this.#listings.get(prefix)!;
+    return this.#listings.getOrInsertComputed(prefix, () => store.list(prefix, signal));
   }
 }
 
@@ -112,8 +111,7 @@ function stepsOf(objects: readonly StoredObject[], firstSeq: number): Map<number
   for (const { key } of objects) {
     const [, seq, vgId, from, to] = (STEP_KEY.exec(key) ?? []).map(Number);
     if (seq === undefined || seq < firstSeq) continue;
-    if (!steps.has(seq)) steps.set(seq, { indexKeys: [], chunks: [] });
-    const step = steps.get(seq)!;
+    const step = steps.getOrInsert(seq, { indexKeys: [], chunks: [] });
     if (key.endsWith('.json')) step.indexKeys.push(key);
     else step.chunks.push({ key, vgId: vgId!, from: from!, to: to! });
   }
@@ -173,10 +171,9 @@ class ArchiveCheck {
       // Of the mnode's records, the archive has only those about the database.
       const own = chunks.filter(({ vgId }) => vgId !== CATALOG).sort((a, b) => a.from - b.from);
       for (const { vgId, from, to } of own) {
-        const state = reached.get(vgId) ?? { version: from - 1, isBroken: false };
+        const state = reached.getOrInsert(vgId, { version: from - 1, isBroken: false });
         state.isBroken ||= from > state.version + 1;
         if (!state.isBroken) state.version = Math.max(state.version, to);
-        reached.set(vgId, state);
       }
     }
     return reached;

@@ -41,12 +41,8 @@ export async function servePreview(
     throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
       detail: 'only a superuser may preview a source',
     });
-  const account = services.data.openAccount(request.user);
-  try {
-    return await preview(request, disconnectSignal(reply.raw), services, account);
-  } finally {
-    account.close();
-  }
+  using account = services.data.openAccount(request.user);
+  return await preview(request, disconnectSignal(reply.raw), services, account);
 }
 
 async function preview(

@@ -35,14 +35,12 @@ export function sourceRunner(services: SourceServices): RunTransfer {
   const lastTimes = new Map<string, LastTimes>();
   return async (run) => {
     const { db, user } = run.definition;
-    if (!lastTimes.has(db)) lastTimes.set(db, new LastTimes());
-    const account = services.data.openAccount(user, run.signal);
+    const times = lastTimes.getOrInsertComputed(db, () => new LastTimes());
+    using account = services.data.openAccount(user, run.signal);
     try {
-      await runSource(services, run, account, lastTimes.get(db)!);
+      await runSource(services, run, account, times);
     } catch (error) {
       if (!run.signal.aborted || !(error instanceof TaosError)) throw error;
-    } finally {
-      account.close();
     }
   };
 }

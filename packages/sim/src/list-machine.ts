@@ -152,11 +152,7 @@ export function valueOf(payload: Uint8Array): number {
 }
 
 function writeFile(fs: FileSystem, path: string, bytes: Uint8Array): void {
-  const handle = fs.open(path, 'create');
-  try {
-    handle.write(bytes, 0);
-    handle.sync();
-  } finally {
-    handle.close();
-  }
+  using handle = fs.open(path, 'create');
+  handle.write(bytes, 0);
+  handle.sync();
 }

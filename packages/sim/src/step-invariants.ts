@@ -57,8 +57,8 @@ class PeerActivity {
   hasMajority({ voters, arbitrator }: Config, self: ReplicaId): boolean {
     const electorate = arbitrator && voters.length === 2 ? [...voters, ARBITRATOR] : voters;
     const active = electorate.filter((id) => {
-      if (!this.#lastMessageAt.has(id)) this.#lastMessageAt.set(id, this.#now);
-      return id === self || this.#now - this.#lastMessageAt.get(id)! <= this.#timeoutTicks;
+      const lastMessageAt = this.#lastMessageAt.getOrInsert(id, this.#now);
+      return id === self || this.#now - lastMessageAt <= this.#timeoutTicks;
     });
     return active.length > electorate.length / 2;
   }
@@ -133,8 +133,7 @@ export class StepInvariants {
   /** Wraps `core` so that each of its steps is checked. `log` is the log that it reads. */
   checkedCore({ id, electionTicks }: CoreOptions, core: Core, log: CoreStart['log']): Core {
     let { commit, final } = core;
-    const marks = this.#marks.get(id) ?? { synced: 0, final: 0 };
-    this.#marks.set(id, marks);
+    const marks = this.#marks.getOrInsert(id, { synced: 0, final: 0 });
     this.#require(
       log.lastVersion >= marks.final,
       id,

@@ -60,8 +60,7 @@ export async function startArbitrator(options: ArbitratorOptions): Promise<Start
   fs.makeFolder(dataDir);
   const cluster = new ClusterBinding(fs, dataDir);
   if (!secret.isMissing) return { ...(await startVoting(options, cluster)), lost: NEVER };
-  let onLost: (error: Error) => void = () => {};
-  const lost = new Promise<never>((_resolve, reject) => (onLost = reject));
+  const { promise: lost, reject: onLost } = Promise.withResolvers<never>();
   let running: Promise<RunningArbitrator> = openSecretListener({
     ...options,
     cluster,

@@ -150,12 +150,8 @@ function scanAfterDamage(
 }
 
 function bytesOf(fs: FileSystem, segment: SegmentInfo): number {
-  const handle = fs.open(segment.path, 'read');
-  try {
-    return handle.size();
-  } finally {
-    handle.close();
-  }
+  using handle = fs.open(segment.path, 'read');
+  return handle.size();
 }
 
 /** The log's first version according to its file names, or undefined if there is no log. */

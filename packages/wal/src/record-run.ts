@@ -28,13 +28,8 @@ export interface RecordRun {
 export function readRun(fs: FileSystem, path: string, run: RecordRun): Uint8Array<ArrayBuffer> {
   const { start, end } = run;
   const bytes = new Uint8Array(end - start);
-  const handle = fs.open(path, 'read');
-  let count: number;
-  try {
-    count = handle.read(bytes, start);
-  } finally {
-    handle.close();
-  }
+  using handle = fs.open(path, 'read');
+  const count = handle.read(bytes, start);
   let version = run.firstVersion;
   for (let at = 0; at < bytes.length; version++) {
     const header = readRecordHeader(bytes.subarray(0, count), at);

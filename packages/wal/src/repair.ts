@@ -159,11 +159,7 @@ export function createEmptyLog(fs: FileSystem, folder: string, flushedVersion: n
 }
 
 function writeNew(fs: FileSystem, path: string, parts: readonly Uint8Array[]): void {
-  const handle = fs.open(path, 'create');
-  try {
-    handle.writev(parts, 0);
-    handle.sync();
-  } finally {
-    handle.close();
-  }
+  using handle = fs.open(path, 'create');
+  handle.writev(parts, 0);
+  handle.sync();
 }

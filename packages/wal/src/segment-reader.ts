@@ -45,13 +45,9 @@ const VERSIONS_AHEAD_MAX = 1e9;
 
 /** Reads the whole file into a new buffer. */
 export function readSegment(fs: FileSystem, path: string): Uint8Array<ArrayBuffer> {
-  const handle = fs.open(path, 'read');
-  try {
-    const bytes = new Uint8Array(handle.size());
-    return bytes.subarray(0, handle.read(bytes, 0));
-  } finally {
-    handle.close();
-  }
+  using handle = fs.open(path, 'read');
+  const bytes = new Uint8Array(handle.size());
+  return bytes.subarray(0, handle.read(bytes, 0));
 }
 
 /** Verifies a whole segment that must start at `firstVersion`. */

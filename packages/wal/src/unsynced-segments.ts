@@ -57,15 +57,11 @@ export class UnsyncedSegments {
   }
 
   #rewriteFrom({ path, bytes }: VerifiedSegment, from: number): void {
-    const handle = this.#fs.open(path, 'write');
-    try {
-      for (let at = from; at < bytes.length; at += WRITE_BYTES)
-        handle.write(bytes.subarray(at, at + WRITE_BYTES), at);
-      // Nothing depends on an empty segment until its first record is synced.
-      if (bytes.length > SEGMENT_HEADER_BYTES) handle.sync();
-    } finally {
-      handle.close();
-    }
+    using handle = this.#fs.open(path, 'write');
+    for (let at = from; at < bytes.length; at += WRITE_BYTES)
+      handle.write(bytes.subarray(at, at + WRITE_BYTES), at);
+    // Nothing depends on an empty segment until its first record is synced.
+    if (bytes.length > SEGMENT_HEADER_BYTES) handle.sync();
   }
 
   #release({ bytes }: VerifiedSegment): void {

@@ -35,8 +35,7 @@ export class AdmissionQueue {
   #isPollDue = false;
 
   static of(pool: ResourcePool): AdmissionQueue {
-    if (!this.#queues.has(pool)) this.#queues.set(pool, new AdmissionQueue(pool));
-    return this.#queues.get(pool)!;
+    return this.#queues.getOrInsertComputed(pool, () => new AdmissionQueue(pool));
   }
 
   private constructor(pool: ResourcePool) {

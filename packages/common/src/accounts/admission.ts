@@ -173,14 +173,11 @@ class Round {
 
   #laneOf(holder: Holder): Lane {
     const key = 2 * holder.user + Number(holder.since > 0);
-    let lane = this.#lanes.get(key);
-    if (lane === undefined) {
-      const user = this.#users.get(holder.user) ?? { bytes: 0, memoryBytes: 0 };
-      lane = { user, settled: new Set(), tickets: [] };
-      this.#users.set(holder.user, user);
-      this.#lanes.set(key, lane);
-    }
-    return lane;
+    return this.#lanes.getOrInsertComputed(key, () => ({
+      user: this.#users.getOrInsert(holder.user, { bytes: 0, memoryBytes: 0 }),
+      settled: new Set(),
+      tickets: [],
+    }));
   }
 }
 

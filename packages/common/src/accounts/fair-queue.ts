@@ -8,9 +8,7 @@ export class FairQueue<User, Item> {
   }
 
   push(user: User, item: Item): void {
-    const list = this.#lists.get(user);
-    if (list === undefined) this.#lists.set(user, [item]);
-    else list.push(item);
+    this.#lists.getOrInsert(user, []).push(item);
   }
 
   /** Puts an item before the user's others. */

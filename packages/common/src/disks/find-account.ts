@@ -8,8 +8,10 @@ const unwatchedLedgers = new WeakMap<FileSystem, DiskLedger>();
 export function diskAccountOf(fs: FileSystem, folder: string): DiskAccount {
   const watched = fs.accountOf?.(folder);
   if (watched !== undefined) return watched;
-  const ledger = unwatchedLedgers.get(fs) ?? new DiskLedger(DiskLedger.allocate(1));
-  unwatchedLedgers.set(fs, ledger);
+  const ledger = unwatchedLedgers.getOrInsertComputed(
+    fs,
+    () => new DiskLedger(DiskLedger.allocate(1)),
+  );
   return new DiskAccount(ledger, 0, {
     freeBytes: () => fs.freeBytes?.(folder) ?? Infinity,
     totalBytes: () => 0,

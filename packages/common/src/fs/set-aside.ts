@@ -28,24 +28,16 @@ export function copyAside(fs: FileSystem, path: string, from = 0): string {
  * the folder.
  */
 export function copyFile(fs: FileSystem, path: string, to: string, from = 0): void {
-  const source = fs.open(path, 'read');
-  try {
-    const target = fs.open(to, 'create');
-    try {
-      const chunk = new Uint8Array(COPY_BYTES);
-      for (let at = from; ;) {
-        const count = source.read(chunk, at);
-        if (count === 0) break;
-        target.write(chunk.subarray(0, count), at - from);
-        at += count;
-      }
-      target.sync();
-    } finally {
-      target.close();
-    }
-  } finally {
-    source.close();
+  using source = fs.open(path, 'read');
+  using target = fs.open(to, 'create');
+  const chunk = new Uint8Array(COPY_BYTES);
+  for (let at = from; ;) {
+    const count = source.read(chunk, at);
+    if (count === 0) break;
+    target.write(chunk.subarray(0, count), at - from);
+    at += count;
   }
+  target.sync();
 }
 
 function unusedAsideName(fs: FileSystem, path: string): string {

@@ -45,8 +45,7 @@ export function withSourcePositions(stack: string, folder = sharedLaunch()?.fold
   const rewritten = parts.map((part) => {
     const [position = '', file, line, column] = POSITION.exec(part) ?? [];
     if (file === undefined) return prefix + part;
-    if (!maps.has(file)) maps.set(file, readMap(`${prefix}${file}.map.gz`));
-    const map = maps.get(file);
+    const map = maps.getOrInsertComputed(file, () => readMap(`${prefix}${file}.map.gz`));
     const source = map && sourcePosition(map, Number(line) - 1, Number(column) - 1);
     return source === undefined ? prefix + part : source + part.slice(position.length);
   });

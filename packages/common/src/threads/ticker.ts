@@ -11,9 +11,7 @@ class IdleTasks {
   #timer: Timer | undefined;
 
   static of(clock: Clock): IdleTasks {
-    const tasks = IdleTasks.#byClock.get(clock) ?? new IdleTasks(clock);
-    IdleTasks.#byClock.set(clock, tasks);
-    return tasks;
+    return IdleTasks.#byClock.getOrInsertComputed(clock, () => new IdleTasks(clock));
   }
 
   private constructor(clock: Clock) {

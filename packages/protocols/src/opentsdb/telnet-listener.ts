@@ -60,7 +60,7 @@ export class TelnetListener {
 
   /** Reads the next chunk only after the previous one is stored. */
   async #read(socket: Socket): Promise<void> {
-    const account = this.#options.data.openAccount(this.#options.user);
+    using account = this.#options.data.openAccount(this.#options.user);
     const claim = new InputClaim(account);
     const handle = async (lines: Buffer): Promise<void> => {
       const replies = await claim.run(lines.length * BYTES_PER_BYTE, () => this.#take(lines));
@@ -81,8 +81,6 @@ export class TelnetListener {
       socket.end();
     } catch (error) {
       socket.end(`${errorMessageOf(error)}\n`).destroySoon();
-    } finally {
-      account.close();
     }
   }
 

@@ -56,25 +56,21 @@ async function write(
   const path = request.path.replace(SUFFIX, '');
   const db = databaseOf({ path, searchParams: request.searchParams }, PATH, DATABASE);
   const body = await request.payload.read(undefined, METRICS_BODY_BYTES);
-  const account =
+  using account =
     isJson(request) && body.length > FREE_JSON_BYTES ? data.openAccount(user) : undefined;
-  try {
-    await account?.claim().wait(parsedJsonBytes(body));
-    const message = isJson(request) ? parseJson(body) : decodeRequest(body);
-    if (lengthOf(message, 'resourceMetrics') === 0) return undefined;
-    const unstored: Unstored = { exemplars: 0 };
-    const rejected: Rejected = { count: 0, lastPosition: 0 };
-    for (const { points, positions } of chunksOf(message, body.length, unstored)) {
-      const { refusals } = await data.writePoints(db, readPoints(points), { user });
-      for (const { line, reason } of refusals) reject(rejected, positions[line - 1]!, reason);
-      // If all points were refused, nothing waited for I/O, so yield to let other requests run.
-      if (refusals.length === points.length) await yieldToEventLoop();
-    }
-    noteUnstored('OTLP exemplars', unstored.exemplars);
-    return partialSuccessOf(rejected, unstored);
-  } finally {
-    account?.close();
+  await account?.claim().wait(parsedJsonBytes(body));
+  const message = isJson(request) ? parseJson(body) : decodeRequest(body);
+  if (lengthOf(message, 'resourceMetrics') === 0) return undefined;
+  const unstored: Unstored = { exemplars: 0 };
+  const rejected: Rejected = { count: 0, lastPosition: 0 };
+  for (const { points, positions } of chunksOf(message, body.length, unstored)) {
+    const { refusals } = await data.writePoints(db, readPoints(points), { user });
+    for (const { line, reason } of refusals) reject(rejected, positions[line - 1]!, reason);
+    // If all points were refused, nothing waited for I/O, so yield to let other requests run.
+    if (refusals.length === points.length) await yieldToEventLoop();
   }
+  noteUnstored('OTLP exemplars', unstored.exemplars);
+  return partialSuccessOf(rejected, unstored);
 }
 
 /**

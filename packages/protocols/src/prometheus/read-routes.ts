@@ -33,19 +33,15 @@ async function read(
 ): Promise<void> {
   const db = databaseOf(request, PATH, DATABASE);
   const queries = readReadRequest(await request.payload.read(SNAPPY));
-  const account = data.openAccount(request.user);
+  using account = data.openAccount(request.user);
   const memory = data.resultMemory(account);
-  try {
-    const source = new SampleSource(data, db, reply.sqlContext({ dialect: 2 }), memory);
-    const results: SampleSeries[][] = [];
-    for (const query of queries) results.push(await source.read(query));
-    const { buffer, byteOffset, length } = writeReadResponse(results);
-    results.length = 0; // compression takes their memory
-    const { compress } = await snappy;
-    const body = await compress(Buffer.from(buffer, byteOffset, length));
-    if (source.warning !== undefined) reply.header(WARNING_HEADER, warningHeaderOf(source.warning));
-    reply.type('application/x-protobuf').header('Content-Encoding', 'snappy').send(body);
-  } finally {
-    account.close();
-  }
+  const source = new SampleSource(data, db, reply.sqlContext({ dialect: 2 }), memory);
+  const results: SampleSeries[][] = [];
+  for (const query of queries) results.push(await source.read(query));
+  const { buffer, byteOffset, length } = writeReadResponse(results);
+  results.length = 0; // compression takes their memory
+  const { compress } = await snappy;
+  const body = await compress(Buffer.from(buffer, byteOffset, length));
+  if (source.warning !== undefined) reply.header(WARNING_HEADER, warningHeaderOf(source.warning));
+  reply.type('application/x-protobuf').header('Content-Encoding', 'snappy').send(body);
 }

@@ -57,11 +57,7 @@ function calendarWindows({ random, sample }: Subject): Windows {
 export function inWindows(rows: readonly Row[], windows: Windows): [bigint, Row[]][] {
   const found = new Map<bigint, Row[]>();
   for (const row of rows) {
-    for (const start of windows.startsOf(row.ts)) {
-      const list = found.get(start);
-      if (list === undefined) found.set(start, [row]);
-      else list.push(row);
-    }
+    for (const start of windows.startsOf(row.ts)) found.getOrInsert(start, []).push(row);
   }
   return [...found].sort(([a], [b]) => (a < b ? -1 : 1));
 }

@@ -183,8 +183,7 @@ export class SlowDisk<Inner extends FileSystem = FileSystem> implements FileCach
   }
 
   #pagesOf(path: string): Set<number> {
-    if (!this.#cached.has(path)) this.#cached.set(path, new Set());
-    return this.#cached.get(path)!;
+    return this.#cached.getOrInsertComputed(path, () => new Set());
   }
 }
 
