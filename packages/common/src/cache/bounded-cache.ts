@@ -1,6 +1,7 @@
 /**
  * A map of at most `capacity` entries. A new key evicts the entry that was set longest ago. Reads
- * do not change that order; a caller that wants LRU eviction sets the entry again.
+ * do not change that order; a caller that wants LRU eviction sets the entry again. Add entries
+ * only with `set`: Map's `getOrInsert` and `getOrInsertComputed` bypass it, and so the bound.
  */
 export class BoundedCache<K, V> extends Map<K, V> {
   readonly #capacity: number;
