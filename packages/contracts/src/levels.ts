@@ -336,6 +336,9 @@ export const Level = {
  */
 export const OLDEST_LEVEL = 40;
 
+/** The release that introduced `OLDEST_LEVEL`, for messages that ask for an upgrade. */
+export const OLDEST_RELEASE = '0.7.0';
+
 /** The highest level that this build supports. */
 export const BUILD_LEVEL: number = Math.max(...Object.values(Level));
 

@@ -1,7 +1,7 @@
 /** A sender that a test drives call by call, so that the target's rules need no running pipe. */
 import { Account, SqlType, f64Vector } from '@tdnode/common';
 import type { LocalDnode } from '@tdnode/testcluster';
-import { VERSION_2, type Layout, type Sender } from '../src/protocol/calls.ts';
+import type { Layout, Sender } from '../src/protocol/calls.ts';
 import { Link } from '../src/sender/link.ts';
 import { T } from './meters.ts';
 
@@ -56,7 +56,6 @@ export class FakePlant {
       account,
       onSent: () => {},
     });
-    link.version = VERSION_2;
     try {
       return await link.calls[name](request);
     } finally {

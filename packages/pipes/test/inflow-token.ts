@@ -25,7 +25,7 @@ export async function expectNoLogin(centre: ServerClient, token: string): Promis
       body: 'show databases',
     });
   // Concurrent requests reach all HTTP threads. Each has first accepted the token for a pipe.
-  for (const response of await Promise.all(Array.from({ length: 6 }, () => post('/pipe/1/none'))))
+  for (const response of await Promise.all(Array.from({ length: 6 }, () => post('/pipe/2/none'))))
     expect(response.status).toBe(404);
   const rest = [
     '/rest/sql',

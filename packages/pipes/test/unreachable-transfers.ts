@@ -1,5 +1,5 @@
 /** Sources and pipes whose broker and target cannot be reached. */
-import { sql, until, type ServerClient } from '@tdnode/testkit';
+import { sql, type ServerClient } from '@tdnode/testkit';
 
 /** The settings for a broker and a target at a port where nothing listens. Their secret is `s3cret`. */
 export const remotesAt = (port: number) => ({
@@ -17,7 +17,6 @@ export const listed = async (dnode: ServerClient) => [
 export async function createTransfers(dnode: ServerClient, count: number): Promise<void> {
   await sql(dnode, 'create database d');
   await sql(dnode, 'create stable d.m (ts timestamp, v int) tags (g int)');
-  await until(async () => (await dnode.metrics())['tdnode_feature_level']! >= 36);
   for (let i = 0; i < count; i++) {
     await sql(dnode, `create source t${i} from hall topic 'a/{b}' into d.r`);
     await sql(dnode, `create pipe t${i} from stable d.m to centre`);

@@ -120,7 +120,7 @@ const deletion = struct({
 });
 export type Deletion = TypeOf<typeof deletion>;
 
-/** Declares a repeatable call of release 0.3.0's pipes. */
+/** Declares a repeatable call for pipes. */
 export function pipeCall<Q, R>(
   request: Shape<Q>,
   response: Shape<R>,

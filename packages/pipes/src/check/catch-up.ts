@@ -23,7 +23,7 @@ interface Goal {
   readonly lastRemoval: number;
 }
 
-/** The pipe must be connected. */
+/** The pipe must have read its status. */
 export class CatchUp {
   /** Whether it has given up, so that a difference may be mere lag. */
   isStalled = false;
@@ -38,7 +38,7 @@ export class CatchUp {
 
   /** The backlog as it was last read. */
   backlog(): Backlog {
-    return new Backlog(this.#progress().backlog, this.#pipe);
+    return new Backlog(this.#progress().backlog);
   }
 
   /** Waits until the pipe has sent all that was written and deleted so far. */

@@ -7,7 +7,7 @@ import { stringVector } from '@tdnode/query';
 import { expect, test } from 'vitest';
 import { hashOfRows } from '../local/digest.ts';
 import { filterBlock, writesOf } from './blocks.ts';
-import { VERSION_2, requestShape, targetCalls, type Block } from './calls.ts';
+import { CALLS_LEVEL, requestShape, targetCalls, type Block } from './calls.ts';
 
 const ODD = [
   NaN,
@@ -81,6 +81,9 @@ const rowsOf = ({ tables, batch }: Block) =>
         .map((value) => (value instanceof Uint8Array ? value.join() : value)),
     ]);
 
+const encoded = (blocks: Block[]) => encode(request, blocks, CALLS_LEVEL);
+const decoded = (bytes: Uint8Array) => decode(request, bytes, CALLS_LEVEL);
+
 const sha = (content: string | Uint8Array) =>
   createHash('sha256').update(content).digest('hex').slice(0, 16);
 
@@ -88,9 +91,9 @@ test('rows arrive exactly and in order, however they are cut into writes', () =>
   for (let seed = 1; seed <= 60; seed++) {
     const blocks = [blockOf(seed, seed * 3), blockOf(seed + 100, 1)];
     const writes = [...writesOf(blocks, seed * seed * 10)];
-    expect(
-      writes.flatMap((write) => decode(request, encode(request, write))).flatMap(rowsOf),
-    ).toEqual(blocks.flatMap(rowsOf));
+    expect(writes.flatMap((write) => decoded(encoded(write))).flatMap(rowsOf)).toEqual(
+      blocks.flatMap(rowsOf),
+    );
     expect(writes.every((write) => write.length === 1)).toBe(true);
     expect(rowsOf(filterBlock(blocks[0], ({ name }) => name === 'b'))).toEqual(
       rowsOf(blocks[0]).filter(([name]) => name === 'b'),
@@ -99,12 +102,12 @@ test('rows arrive exactly and in order, however they are cut into writes', () =>
 });
 
 test.each([[[7, 8]], [[2 ** 53 - 1, 1]], [[undefined, 2 ** 52]], [[undefined, undefined]]])(
-  'version 2 carries the uids %j of a block',
+  'a block carries the uids %j',
   (uids) => {
     const block = blockOf(1, 20);
     const tables = block.tables.map((table, i) => ({ ...table, uid: uids[i] }));
-    const bytes = encode(request, [{ ...block, tables }], VERSION_2.level);
-    const [arrived] = decode(request, bytes, VERSION_2.level);
+    const bytes = encoded([{ ...block, tables }]);
+    const [arrived] = decoded(bytes);
     expect(arrived.tables).toEqual(tables);
     expect(rowsOf(arrived)).toEqual(rowsOf(block));
   },
@@ -112,56 +115,41 @@ test.each([[[7, 8]], [[2 ** 53 - 1, 1]], [[undefined, 2 ** 52]], [[undefined, un
 
 test('consecutive uids add under a bit per table to a compressed write', () => {
   const tables = Array.from({ length: 5000 }, (_, i) => ({ name: `d${i}`, uid: 1e6 + i, rows: 1 }));
-  const block = { ...blockOf(1, tables.length), tables };
-  const sizeAt = (level: number) => gzipSync(encode(request, [block], level)).length;
-  expect(sizeAt(VERSION_2.level) - sizeAt(0)).toBeLessThan(tables.length / 8);
+  const block = blockOf(1, tables.length);
+  const sizeWith = (own: Block['tables']) => gzipSync(encoded([{ ...block, tables: own }])).length;
+  const withoutUids = tables.map(({ name, rows }) => ({ name, rows }));
+  expect(sizeWith(tables) - sizeWith(withoutUids)).toBeLessThan(tables.length / 8);
 });
 
-test.each([0, VERSION_2.level])(
-  'level %i: damaged bytes are refused, or decode to no more values than they have bytes',
-  (level) => {
-    const bytes = encode(request, [blockOf(1, 20)], level);
-    for (let at = 0; at < bytes.length; at++) {
-      expect(() => decode(request, bytes.subarray(0, at), level)).toThrow(TaosError);
-      for (const length of [1, 6]) {
-        let values = 0;
-        try {
-          for (const { batch } of decode(request, bytes.slice().fill(255, at, at + length), level))
-            values += batch.rows * batch.columns.length;
-        } catch (error) {
-          if (!(error instanceof TaosError)) throw error;
-        }
-        expect(values).toBeLessThanOrEqual(bytes.length);
+test('damaged bytes are refused, or decode to no more values than they have bytes', () => {
+  const bytes = encoded([blockOf(1, 20)]);
+  for (let at = 0; at < bytes.length; at++) {
+    expect(() => decoded(bytes.subarray(0, at))).toThrow(TaosError);
+    for (const length of [1, 6]) {
+      let values = 0;
+      try {
+        for (const { batch } of decoded(bytes.slice().fill(255, at, at + length)))
+          values += batch.rows * batch.columns.length;
+      } catch (error) {
+        if (!(error instanceof TaosError)) throw error;
       }
+      expect(values).toBeLessThanOrEqual(bytes.length);
     }
-  },
-);
+  }
+});
 
-test('version 1 of the messages, columns and hashes does not change', () => {
+test('the messages, columns and hashes of version 2 do not change', () => {
   const calls = Object.values(targetCalls).map(
-    (call) => `${call.name} ${requestShape(call.request).describe(0)} ${call.response.describe(0)}`,
-  );
-  const released = calls.filter(
-    (call) => !/^pipe\.(list|describe|read|forgetIds|keptFrom) /.test(call),
+    (call) =>
+      `${call.name} ${requestShape(call.request).describe(CALLS_LEVEL)} ${call.response.describe(CALLS_LEVEL)}`,
   );
   const block = blockOf(1, 100);
-  expect([sha(released.join()), sha(encode(request, [block])), hashOfRows(block.batch)])
-    .toMatchInlineSnapshot(`
+  const bytes = encoded([block]);
+  expect([sha(calls.join()), sha(bytes), hashOfRows(block.batch)]).toMatchInlineSnapshot(`
     [
-      "4c82b12b3905d805",
-      "ae5a6c51fbe02d67",
+      "09fe1c72f5940fcf",
+      "6a1c58f113c12c76",
       17747768491288681655n,
     ]
   `);
-});
-
-test('nor does version 2', () => {
-  const { level } = VERSION_2;
-  // A sender copes with a target that lacks `keptFrom`.
-  const { keptFrom: _, ...released } = targetCalls;
-  const calls = Object.values(released).map(
-    (call) =>
-      `${call.name} ${requestShape(call.request).describe(level)} ${call.response.describe(level)}`,
-  );
-  expect(sha(calls.join())).toMatchInlineSnapshot(`"c4b0fe40e8afc9ab"`);
 });

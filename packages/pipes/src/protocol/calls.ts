@@ -30,7 +30,6 @@ import {
   type ByteWriter,
 } from '@tdnode/common';
 import {
-  Level,
   call,
   inflowContent,
   precisionShape,
@@ -46,12 +45,10 @@ import {
 import { GROUP_TABLES } from '@tdnode/coordinator';
 import { readColumn, readDoubles, writeColumn } from './columns.ts';
 
-/** A path, which a call's name follows, and the level at which its shapes are encoded. */
-export const VERSION_1 = { path: '/pipe/1/', level: 0 } as const;
-/** It adds ids. Both clusters must have its feature level. */
-export const VERSION_2 = { path: '/pipe/2/', level: Level.pipeIds } as const;
-/** A version of the calls. */
-export type Version = typeof VERSION_1 | typeof VERSION_2;
+/** The path of version 2, which a call's name follows. */
+export const CALLS_PATH = '/pipe/2/';
+/** The level at which the shapes of version 2 are encoded, whatever the levels of the two clusters. */
+export const CALLS_LEVEL = 37;
 
 /** The type of all bodies. */
 export const CONTENT_TYPE = 'application/vnd.tdnode.pipe';
@@ -70,13 +67,13 @@ const SUPERTABLES_MAX = 100_000;
 const name = text(256);
 const reason = text(8192);
 
-/** A field that version 1 lacks. */
-function added<T>(shape: Shape<T>) {
-  return advisory(VERSION_2.level, shape);
+/** A field that may be absent. */
+function omissible<T>(shape: Shape<T>) {
+  return advisory(CALLS_LEVEL, shape);
 }
 
 /** Without a uid, a table is found by its name. */
-const table = { name, uid: added(f64) };
+const table = { name, uid: omissible(f64) };
 
 /** The start of every request. */
 const sender = struct({
@@ -89,9 +86,9 @@ const sender = struct({
   /** What `open` has returned, or 0. */
   run: f64,
   /** What its database was created with, and so what an inserted row does to a stored one. */
-  update: added(count),
+  update: omissible(count),
   /** Whether a pipe without a prefix has copied the target's tables to it. */
-  isMirror: added(bool),
+  isMirror: omissible(bool),
 });
 export type Sender = TypeOf<typeof sender>;
 
@@ -100,7 +97,7 @@ export function requestShape<Q>(request: Shape<Q>) {
   return struct({ sender, request });
 }
 
-const column = struct({ name, type: sqlTypeShape, bytes: u16, colId: added(count) });
+const column = struct({ name, type: sqlTypeShape, bytes: u16, colId: omissible(count) });
 export type PipeColumn = TypeOf<typeof column>;
 
 /** A supertable or normal table. Only `define` and `remove` are given its tags. */
@@ -125,8 +122,8 @@ const conflict = struct({
    * - `differs`: it takes rows, but has kept another value of a tag.
    * - `superset`: a check has found the value of an earlier tag where the source has NULL.
    */
-  kind: added(oneOf('stopped', 'missing', 'held', 'misnamed', 'shared', 'differs', 'superset')),
-  holder: added(struct({ name, uid: f64 })),
+  kind: omissible(oneOf('stopped', 'missing', 'held', 'misnamed', 'shared', 'differs', 'superset')),
+  holder: omissible(struct({ name, uid: f64 })),
 });
 export type Conflict = TypeOf<typeof conflict>;
 
@@ -137,7 +134,7 @@ const blockHead = struct({
    * What a row does to a stored one: `fill` keeps that, `replace` overwrites the layout's columns,
    * and `erase` deletes it. Default: as the sender's `update` says. All blocks of a write have one mode.
    */
-  mode: added(oneOf('fill', 'replace', 'erase')),
+  mode: omissible(oneOf('fill', 'replace', 'erase')),
 });
 
 /** Rows of one schema, table after table, with their stored times. */
@@ -168,17 +165,16 @@ function readUids(reader: ByteReader, tables: readonly BlockTable[]): BlockTable
 
 const block: Shape<Block> = {
   ...blockHead,
-  describe: (level) =>
-    `${blockHead.describe(level)} ${level >= VERSION_2.level ? 'uids ' : ''}columns`,
+  describe: (level) => `${blockHead.describe(level)} uids columns`,
   write(out, value, level) {
     const { rows, columns } = value.batch;
     blockHead.write(out, value, level);
-    if (level >= VERSION_2.level) writeUids(out, value.tables);
+    writeUids(out, value.tables);
     value.layout.columns.forEach(({ type }, i) => writeColumn(out, columns[i]!, type, rows));
   },
   read(reader, level) {
     const head = blockHead.read(reader, level);
-    const tables = level >= VERSION_2.level ? readUids(reader, head.tables) : head.tables;
+    const tables = readUids(reader, head.tables);
     const rows = tables.reduce((sum, one) => sum + one.rows, 0);
     const columns = head.layout.columns.map(({ type }) => readColumn(reader, type, rows));
     return { ...head, tables, batch: { rows, columns } };
@@ -195,7 +191,7 @@ const times = leaf<Float64Array>(
 );
 
 /** The rows of a table in `[from, to]`. The spans of a table ascend. */
-const span = struct({ table: name, uid: added(f64), from: f64, to: f64, times: maybe(times) });
+const span = struct({ table: name, uid: omissible(f64), from: f64, to: f64, times: maybe(times) });
 export type Span = TypeOf<typeof span>;
 
 const spanDigest = struct({
@@ -220,7 +216,7 @@ const status = struct({
   run: f64,
   progress: inflowContent.progress,
   /** Whether another database has sent tables with this prefix. */
-  hasOtherSender: added(bool),
+  hasOtherSender: omissible(bool),
 });
 export type TargetStatus = TypeOf<typeof status>;
 
@@ -236,19 +232,19 @@ const definition = struct({
   /** `fill` sets only the tags that are NULL. `check` changes nothing, and reports what it would change. */
   mode: oneOf('overwrite', 'fill', 'check'),
   /** The ids of the tags that have just been set, which `fill` overwrites too. */
-  newerTags: added(tagList(count)),
+  newerTags: omissible(tagList(count)),
   /** Whether no copy may be made, because the sender is not going to send its rows. */
-  onlyExisting: added(bool),
+  onlyExisting: omissible(bool),
   /** Whether a table may be one whose drop was copied, under the uid that a restore has given it. */
-  isRestored: added(bool),
+  isRestored: omissible(bool),
   /** The source may have forgotten its renames since these ms since 1970. */
-  restoredTo: added(f64),
+  restoredTo: omissible(f64),
   /** Whether a repair is making both ends equal, so that reused columns and tags need no more care. */
-  endsHistory: added(bool),
+  endsHistory: omissible(bool),
   /** Whether the source has dropped these tables, so that they take no name away from another. */
-  isDropped: added(bool),
+  isDropped: omissible(bool),
   /** The answers to conflicts with a `holder`: whether the source still has those tables. */
-  holders: added(list(struct({ uid: f64, exists: bool }), 2 * GROUP_ENTRIES)),
+  holders: omissible(list(struct({ uid: f64, exists: bool }), 2 * GROUP_ENTRIES)),
 });
 export type Definition = TypeOf<typeof definition>;
 
@@ -259,7 +255,7 @@ const written = struct({
   rejected: count,
   reason,
   /** The inserted rows that have met stored ones, which `update 0` keeps. */
-  discarded: added(count),
+  discarded: omissible(count),
 });
 export type Written = TypeOf<typeof written>;
 
@@ -297,7 +293,10 @@ export const targetCalls = service('pipe', {
   status: pipeCall(nothing, maybe(status)),
   /** Begins a run, which ends all earlier ones. */
   open: pipeCall(nothing, status),
-  save: pipeCall(struct({ ...inflowContent, problem: added(reason), lagMs: added(f64) }), status),
+  save: pipeCall(
+    struct({ ...inflowContent, problem: omissible(reason), lagMs: omissible(f64) }),
+    status,
+  ),
   /** Creates, undrops, renames or extends a schema and its child tables, and sets their tags. */
   define: pipeCall(definition, list(conflict, GROUP_TABLES)),
   /** Extends schemas, but creates no tables. */
@@ -308,13 +307,11 @@ export const targetCalls = service('pipe', {
     struct({
       layout,
       tables: list(name, GROUP_TABLES),
-      uids: added(list(maybe(f64), GROUP_TABLES)),
+      uids: omissible(list(maybe(f64), GROUP_TABLES)),
       part: removedPart,
     }),
     list(conflict, GROUP_TABLES),
   ),
-
-  // Only version 2 has the following.
   /** Lists the tables that may be the sender's: all, or those of one supertable. */
   list: pipeCall(struct({ supertable: maybe(struct(table)), after: tableCursor }), listing),
   /** Undefined if the schema has no copy. The request needs no columns. */
@@ -326,10 +323,7 @@ export const targetCalls = service('pipe', {
   read: pipeCall(struct({ layout, spans }), struct({ block, rest: spans })),
   /** The source has gone back in time, so it may give its ids to other tables. */
   forgetIds: pipeCall(nothing, nothing),
-  /**
-   * The time in ms from which on the target's `max_size`, if it has one, has removed no rows. A
-   * target of an earlier release lacks this call.
-   */
+  /** The time in ms from which on the target's `max_size`, if it has one, has removed no rows. */
   keptFrom: pipeCall(nothing, f64),
 });
 

@@ -13,7 +13,7 @@ import { Retries } from './retries.ts';
 import type { RunState } from './run-state.ts';
 
 /** Why the feed can no longer be followed as it was. */
-export type Interruption = 'gap' | 'restore' | 'repair' | 'upgrade';
+export type Interruption = 'gap' | 'restore' | 'repair';
 
 /** The ends of the feeds at a time, and the ids of the removals that were due before. */
 interface Goal {
@@ -104,12 +104,10 @@ export class Follower {
 
   /** Unless there is one, new vgroups are read from now on. */
   async #interruption(): Promise<Interruption | undefined> {
-    const state = this.#state;
-    const { pipe, progress } = state;
+    const { pipe, progress } = this.#state;
     const layout = await pipe.environment.mnode.feed.layout({ db: pipe.db });
     if (restoredVgroups(layout, progress.offsets).length > 0) return 'restore';
     if (pipe.notes.repair !== undefined) return 'repair';
-    if (state.isDue('upgrade') && (await pipe.isOutdated())) return 'upgrade';
     this.#feed.update(layout);
     return undefined;
   }

@@ -15,7 +15,6 @@ async function dropsOf({ isMirror }: { isMirror: boolean }) {
   const locateTables = async ({ tables }) =>
     tables.map(({ name }) => ({ kind: AT_SOURCE.includes(name) ? 'exists' : 'gone' }));
   const pipe = {
-    hasIds: true,
     scope: { isMirror, includes: () => true },
     outflow: { definition: { name: 'p' } },
     environment: { mnode: { feed: { locateTables } } },

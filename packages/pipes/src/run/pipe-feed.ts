@@ -18,7 +18,6 @@ import {
 import { concatColumn, takeRows } from '@tdnode/query';
 import { TopicReader, Waker, pipeSource, type FeedRows, tableRuns } from '@tdnode/coordinator';
 import type { Block, PipeColumn } from '../protocol/calls.ts';
-import { keyOf, tableOf } from '../protocol/tables.ts';
 import type { Pipe } from '../sender/pipe.ts';
 
 const PART_BYTES = 16 * 1024 * 1024;
@@ -44,14 +43,14 @@ export function isGap(error: unknown): boolean {
 /** The rows of one version of a schema, in one mode. */
 class Gathered {
   readonly #first: FeedRows;
-  readonly #schema: SourceTable;
+  readonly #schema: Required<SourceTable>;
   readonly #mode: Block['mode'];
   readonly #columns: readonly PipeColumn[];
   readonly #batches: Batch[] = [];
   readonly #frames: Uint8Array[] = [];
-  /** For each table, the start and end of each of its runs of rows. */
+  /** For each table's uid, the start and end of each of its runs of rows. */
   readonly #runs = new Map<string, number[]>();
-  /** With ids, the keys of `#runs` are uids, and these are their names. */
+  /** The names of the tables, by their uids. */
   readonly #names = new Map<number, string>();
   #lastIds: FeedRows['ids'];
   #rows = 0;
@@ -60,8 +59,8 @@ class Gathered {
     const { source, columns, ids, mode } = first;
     this.#first = first;
     this.#mode = mode === 'insert' ? undefined : mode;
-    this.#schema = tableOf({ name: source, uid: ids?.uid });
-    this.#columns = ids?.colIds.map((colId, i) => ({ ...columns[i]!, colId })) ?? columns;
+    this.#schema = { name: source, uid: ids!.uid };
+    this.#columns = ids!.colIds.map((colId, i) => ({ ...columns[i]!, colId }));
   }
 
   /** Whether further rows of its schema have the same columns and mode. */
@@ -70,12 +69,13 @@ class Gathered {
     return (
       mode === first.mode &&
       isDeepStrictEqual(columns, first.columns) &&
-      isDeepStrictEqual(ids?.colIds, first.ids?.colIds)
+      isDeepStrictEqual(ids!.colIds, first.ids!.colIds)
     );
   }
 
   add({ batch, tables, frame, ids }: FeedRows): void {
-    if (ids !== this.#lastIds) ids?.tables.forEach((uid, i) => this.#names.set(uid, ids.names[i]!));
+    if (ids !== this.#lastIds)
+      ids!.tables.forEach((uid, i) => this.#names.set(uid, ids!.names[i]!));
     this.#lastIds = ids;
     for (const { table, from, to } of tableRuns(tables!, batch.rows)) {
       const runs = this.#runs.get(table);
@@ -91,10 +91,9 @@ class Gathered {
     const tables = Array.from(this.#runs, ([key, runs]) => {
       let rows = 0;
       for (let i = 0; i < runs.length; i += 2) rows += runs[i + 1]! - runs[i]!;
-      if (this.#schema.uid === undefined) return { name: key, rows };
       return { name: this.#names.get(Number(key))!, uid: Number(key), rows };
     });
-    const isSupertable = !this.#runs.has(String(keyOf(this.#schema)));
+    const isSupertable = !this.#runs.has(String(this.#schema.uid));
     const layout = { ...this.#schema, isSupertable, columns: this.#columns, tags: [] };
     return { layout, tables, ...(this.#mode && { mode: this.#mode }), batch: this.#byTable() };
   }
@@ -130,14 +129,14 @@ export class PipeFeed {
   readonly #waker: Waker;
 
   constructor(
-    { db, environment, source, outflow, status, supertable, hasIds }: Pipe,
+    { db, environment, source, outflow, status, supertable }: Pipe,
     offsets: FeedOffsets,
   ) {
     const { account } = source;
     const { definition } = outflow;
     const options = {
       exceptFrom: status.id,
-      withIds: hasIds,
+      withIds: true,
       ...(supertable === undefined ? {} : { supertable }),
     };
     this.#waker = new Waker(environment.clock);
@@ -177,7 +176,7 @@ export class PipeFeed {
     const memory = account.forcedClaim();
     const events: FeedEvent[] = [];
     const all: Gathered[] = [];
-    const latest = new Map<number | string, Gathered>();
+    const latest = new Map<number, Gathered>();
     const endAt = clock.monotonic() + PART_MS;
     let bytes = 0;
     let quietAt = endAt;
@@ -201,7 +200,7 @@ export class PipeFeed {
         memory.set(2 * bytes);
         for (const event of rows.events ?? []) events.push(event);
         if (rows.batch.rows === 0) continue;
-        const schema = rows.ids?.uid ?? rows.source;
+        const schema = rows.ids!.uid;
         if (latest.get(schema)?.accepts(rows) !== true) {
           all.push(new Gathered(rows));
           latest.set(schema, all.at(-1)!);

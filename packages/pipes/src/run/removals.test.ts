@@ -25,7 +25,6 @@ function runWith(progress: object, failing = 0) {
   const dropRemovals = async ({ ids }: { ids: number[] }) => void seen.confirmed.push(...ids);
   const state = {
     pipe: {
-      hasIds: true,
       status: { id: 'centre' },
       scope: { includes: () => true },
       target: { remove },
@@ -69,7 +68,6 @@ async function stepsOf(changed: object, pipe = {}, conflicts: object[] = []): Pr
   };
   const state = {
     pipe: {
-      hasIds: true,
       status: { id: 'centre' },
       scope: { includes: () => true },
       target: { remove },
@@ -93,7 +91,6 @@ test.each([
   ['that came from the target', { copiedFrom: 'centre' }, {}, ''],
   ['that came from a third site', { copiedFrom: 'south' }, {}, 'a,b'],
   ['with a table of the target', {}, { scope: { includes: (_, name) => name !== 'b' } }, 'a'],
-  ['by expiry, at a target without ids', { part: { kind: 'expired' } }, { hasIds: false }, ''],
 ])('a removal %s', async (_, changed, pipe, tables) => {
   const sent = tables === '' ? [] : [`remove ${tables}`, `compare ${tables}`];
   expect(await stepsOf(changed, pipe)).toEqual([...sent, 'save', 'confirm']);

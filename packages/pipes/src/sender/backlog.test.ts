@@ -17,7 +17,7 @@ function entryOf(uid: number, state: TableState, time = 5): BacklogEntry {
   };
 }
 
-const backlogOf = (...entries: BacklogEntry[]) => new Backlog(entries, { hasIds: true });
+const backlogOf = (...entries: BacklogEntry[]) => new Backlog(entries);
 
 test.each<[TableState, TableState]>([
   ['suspect', 'flawed'],

@@ -52,11 +52,9 @@ export class Backlog {
   readonly #entries = new Map<number | string, BacklogEntry>();
   /** The entries that are being retried. */
   readonly #open = new Set<BacklogEntry>();
-  readonly #hasIds: boolean;
   #lost = 0;
 
-  constructor(entries: readonly BacklogEntry[], { hasIds }: { readonly hasIds: boolean }) {
-    this.#hasIds = hasIds;
+  constructor(entries: readonly BacklogEntry[]) {
     for (const entry of entries) this.add(entry);
   }
 
@@ -65,17 +63,17 @@ export class Backlog {
   }
 
   stateOf(table: SourceTable): TableState | undefined {
-    return this.#entries.get(this.#keyOf(table))?.state;
+    return this.#entries.get(keyOf(table))?.state;
   }
 
   /** Says which rows were removed at the source before they were sent, if any may have been. */
   get removedRows(): string | undefined {
-    return this.#entries.get(this.#keyOf(REMOVED_ROWS))?.problem;
+    return this.#entries.get(keyOf(REMOVED_ROWS))?.problem;
   }
 
   add(added: BacklogEntry): void {
     const entry = { ...added, table: tableOf(added.table), schema: tableOf(added.schema) };
-    const old = this.#entries.get(this.#keyOf(entry.table));
+    const old = this.#entries.get(keyOf(entry.table));
     if (old === undefined) return this.#put(entry);
     this.#remove(old);
     // What a retry finds replaces what was known.
@@ -90,9 +88,7 @@ export class Backlog {
     for (const entry of entries) this.#open.add(entry);
     await compare();
     this.#open.clear();
-    const resolved = entries.filter(
-      (entry) => this.#entries.get(this.#keyOf(entry.table)) === entry,
-    );
+    const resolved = entries.filter((entry) => this.#entries.get(keyOf(entry.table)) === entry);
     for (const entry of resolved) this.#remove(entry);
     return resolved;
   }
@@ -115,7 +111,7 @@ export class Backlog {
     const coarse = this.entries.map((one) =>
       one.state === 'lost' ? one : { ...one, table: one.schema },
     );
-    return new Backlog(coarse, { hasIds: this.#hasIds }).entries;
+    return new Backlog(coarse).entries;
   }
 
   #put(entry: BacklogEntry): void {
@@ -125,16 +121,12 @@ export class Backlog {
       return void this.#entries.set(keyOf(table), { ...entry, table, schema: table });
     }
     if (isListedLoss(entry)) this.#lost++;
-    return void this.#entries.set(this.#keyOf(entry.table), entry);
+    return void this.#entries.set(keyOf(entry.table), entry);
   }
 
   #remove(entry: BacklogEntry): void {
     if (isListedLoss(entry)) this.#lost--;
-    this.#entries.delete(this.#keyOf(entry.table));
-  }
-
-  #keyOf(table: SourceTable): number | string {
-    return this.#hasIds || table.uid === REMOVED_ROWS.uid ? keyOf(table) : table.name;
+    this.#entries.delete(keyOf(entry.table));
   }
 }
 

@@ -15,7 +15,7 @@ test('a target is offered only HTTP/1.1', async () => {
       onSent: () => {},
     });
     onTestFinished(() => link.close());
-    return link.tryVersion2();
+    return link.calls.status();
   };
   expect(await offeredProtocols(call)).toEqual(['http/1.1']);
 });

@@ -13,18 +13,22 @@ import {
   type Clock,
   type PipeTarget,
 } from '@tdnode/common';
-import { failureShape, implement, type Call } from '@tdnode/contracts';
+import {
+  OLDEST_LEVEL,
+  OLDEST_RELEASE,
+  failureShape,
+  implement,
+  type Call,
+} from '@tdnode/contracts';
 import type { Agent, Dispatcher } from 'undici';
 import {
+  CALLS_LEVEL,
+  CALLS_PATH,
   CONTENT_TYPE,
-  VERSION_1,
-  VERSION_2,
   requestShape,
   targetCalls,
   type Sender,
   type TargetService,
-  type TargetStatus,
-  type Version,
 } from '../protocol/calls.ts';
 import { pipeError } from '../protocol/pipe-error.ts';
 
@@ -60,19 +64,15 @@ export interface LinkOptions {
   readonly onSent: (bytes: number) => void;
 }
 
-/** The target, or a proxy before it, does not serve a path. */
-class UnknownPath extends TaosError {}
-
 /**
  * Sends calls one after the other, while later ones are being compressed. Once a call has failed, all
  * later ones fail, so none can overtake it.
  */
 export class Link {
   readonly calls: TargetService = implement(targetCalls, (call, name) => (request) => {
-    this.#last = this.#call(this.version, name, call as Call<unknown, unknown>, request);
+    this.#last = this.#call(name, call as Call<unknown, unknown>, request);
     return this.#last;
   });
-  version: Version = VERSION_1;
   readonly #options: LinkOptions;
   readonly #rate: RateLimit;
   readonly #stop = new AbortController();
@@ -89,27 +89,6 @@ export class Link {
     account.addEventListener('abort', () => this.#stop.abort(account.reason));
   }
 
-  /** Calls `status` in version 2. Returns undefined if the target lacks that version. */
-  async tryVersion2(): Promise<{ readonly status: TargetStatus | undefined } | undefined> {
-    try {
-      return { status: await this.#call(VERSION_2, 'status', targetCalls.status, undefined) };
-    } catch (error) {
-      if (error instanceof UnknownPath) return undefined;
-      throw error;
-    }
-  }
-
-  /** Calls `keptFrom`. A target that lacks the call has no size limit. */
-  async readKeptFrom(): Promise<number> {
-    if (this.version !== VERSION_2) return -Infinity;
-    try {
-      return await this.#call(VERSION_2, 'keptFrom', targetCalls.keptFrom, undefined);
-    } catch (error) {
-      if (error instanceof UnknownPath) return -Infinity;
-      throw error;
-    }
-  }
-
   /** Ends the open calls, which then fail. */
   async close(): Promise<void> {
     this.#stop.abort();
@@ -117,25 +96,17 @@ export class Link {
     await this.#agent?.destroy();
   }
 
-  async #call<Q, R>(
-    { path, level }: Version,
-    name: string,
-    call: Call<Q, R>,
-    request: Q,
-  ): Promise<R> {
+  async #call<Q, R>(name: string, call: Call<Q, R>, request: Q): Promise<R> {
     const { sender, account, onSent } = this.#options;
     account.throwIfAborted();
-    const plain = encode(requestShape(call.request), { sender: sender(), request }, level);
+    const plain = encode(requestShape(call.request), { sender: sender(), request }, CALLS_LEVEL);
     const [body] = await Promise.all([compressed(plain), this.#last]);
     await this.#rate.take(body.length, this.#stop.signal);
     const failures: unknown[] = [];
     for (const url of this.#urls)
       try {
-        const response = decode(
-          call.response,
-          await this.#post(new URL(url), path + name, body),
-          level,
-        );
+        const content = await this.#post(new URL(url), CALLS_PATH + name, body);
+        const response = decode(call.response, content, CALLS_LEVEL);
         this.#urls = [url];
         onSent(body.length);
         return response;
@@ -172,10 +143,7 @@ export class Link {
   async #contentOf({ statusCode, headers, body }: Dispatcher.ResponseData): Promise<Uint8Array> {
     const content = await this.#receive(body, headers['content-encoding'] === 'gzip');
     if (headers['content-type'] !== CONTENT_TYPE)
-      throw this.#unreachable(
-        `the response, with HTTP status ${statusCode}, is not that of the REST port of TDnode 0.3.0 or later`,
-        statusCode === 403 || statusCode === 404 ? UnknownPath : TaosError,
-      );
+      throw this.#unreachable(foreignResponse(statusCode));
     if (statusCode === 200) return content;
     const { text, detail } = decode(failureShape, content);
     throw pipeError(
@@ -196,11 +164,20 @@ export class Link {
     }
   }
 
-  #unreachable(cause: string, Kind = TaosError): TaosError {
-    return new Kind(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, {
+  #unreachable(cause: string): TaosError {
+    return new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, {
       detail: `target ${this.#options.target.name} cannot be reached: ${cause}`,
     });
   }
+}
+
+/** Describes a response that is not one to a call. */
+function foreignResponse(status: number): string {
+  const subject = `the response, with HTTP status ${status}, is not that of the REST port of TDnode`;
+  // A target that is too old responds like this to `status` or `keptFrom`, before anything is sent.
+  const isUnknownPath = status === 403 || status === 404;
+  if (!isUnknownPath) return subject;
+  return `${subject} ${OLDEST_RELEASE} or later at feature level ${OLDEST_LEVEL}: upgrade the target, or check its URL`;
 }
 
 async function compressed(plain: Uint8Array): Promise<Buffer> {

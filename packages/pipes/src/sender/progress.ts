@@ -15,7 +15,6 @@ import {
   type ObjectOf,
 } from '@tdnode/codec';
 import {
-  Level,
   positionsOf,
   storedFeedOffsets,
   tableCursor,
@@ -24,6 +23,9 @@ import {
 } from '@tdnode/contracts';
 import { FIRST_TABLE } from '../protocol/tables.ts';
 import { ALL_TIMES, SAVED_ENTRIES_MAX, backlogEntry } from './backlog.ts';
+
+/** The level at which both versions of a stored progress are encoded. */
+const PROGRESS_LEVEL = 36;
 
 const firstFields = {
   /** These two identify the pipe among those that have had its name. */
@@ -40,7 +42,10 @@ const fields = {
   backlog: list(backlogEntry),
   /** Whether `cursor` is that of a pass which only tells the target the tables' ids. */
   isSendingIds: bool,
-  /** Whether the target has been told the ids, or will have been when `cursor` ends. */
+  /**
+   * Whether the target has been told the ids, or will have been when `cursor` ends. It is false only
+   * in a stored progress from a time when either cluster was below level 37.
+   */
   hasIds: bool,
   /** Whether the source may have gone back in time, so that the target's values may be the newer. */
   isBehind: bool,
@@ -64,7 +69,7 @@ export type Progress = {
   -readonly [K in keyof ObjectOf<typeof fields>]: ObjectOf<typeof fields>[K];
 };
 
-/** Release 0.3.0 reads only this, and compares all tables if it finds another version. */
+/** A target may still store this from a sender at level 36. */
 const version1 = struct({ version: u8, ...firstFields, pending: list(string) });
 const version2 = struct({ version: u8, ...fields });
 
@@ -79,7 +84,7 @@ export function newProgress({ uid, created }: Identity): Progress {
     cursor: FIRST_TABLE,
     backlog: [],
     isSendingIds: false,
-    hasIds: false,
+    hasIds: true,
     isBehind: false,
     repair: 0,
     lastRemoval: 0,
@@ -91,28 +96,20 @@ export function newProgress({ uid, created }: Identity): Progress {
   };
 }
 
-/**
- * The bytes for the target. Until the source's cluster `isUpgraded`, a dnode of release 0.3.0 may
- * run the pipe next.
- */
-export function encodeProgress(
-  whole: Progress,
-  { isUpgraded }: { readonly isUpgraded: boolean },
-): Uint8Array {
+/** The bytes for the target. */
+export function encodeProgress(whole: Progress): Uint8Array {
   const progress = whole.backlog.length > SAVED_ENTRIES_MAX ? comparingAll(whole) : whole;
-  if (isUpgraded) return encode(version2, { ...progress, version: 2 }, Level.pipes);
-  const pending = progress.backlog.flatMap(({ table }) => (table.name === '' ? [] : table.name));
-  return encode(version1, { ...progress, version: 1, pending }, Level.pipes);
+  return encode(version2, { ...progress, version: 2 }, PROGRESS_LEVEL);
 }
 
 /** Returns undefined if the bytes are empty. They may be from an earlier pipe of the same name. */
 export function decodeProgress(bytes: Uint8Array): Progress | undefined {
-  if (bytes[0] === 2) return decode(version2, bytes, Level.pipes);
+  if (bytes[0] === 2) return decode(version2, bytes, PROGRESS_LEVEL);
   if (bytes[0] !== 1) return undefined;
-  const { pending, ...old } = decode(version1, bytes, Level.pipes);
+  const { pending, ...old } = decode(version1, bytes, PROGRESS_LEVEL);
   const entry = { state: 'due', range: ALL_TIMES, problem: '', since: old.created } as const;
   const backlog = pending.map((name) => ({ ...entry, table: { name }, schema: { name } }));
-  return { ...newProgress(old), ...old, backlog };
+  return { ...newProgress(old), ...old, backlog, hasIds: false };
 }
 
 /** Whether a progress is this pipe's own. */

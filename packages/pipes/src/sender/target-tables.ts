@@ -1,4 +1,4 @@
-/** Lists and reads the target's tables: the other direction of a comparison. It needs ids. */
+/** Lists and reads the target's tables: the other direction of a comparison. */
 import type { SourceTable, TableCursor } from '@tdnode/contracts';
 import { inGroups } from '@tdnode/coordinator';
 import type { Block, Layout, ListedTable, Span } from '../protocol/calls.ts';

@@ -1,5 +1,4 @@
 import { SqlType } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
 import { TableReader } from '@tdnode/coordinator';
 import { expect, test } from 'vitest';
 import { Copies } from './copies.ts';
@@ -33,7 +32,7 @@ test('a table is recorded as a copy although the connection breaks while it is c
   };
   const mnode = { lookUp: async () => ({ tables: [] }) };
   const copies = new Copies(
-    { featureLevel: Level.pipeIds, forPipe: () => access },
+    { forPipe: () => access },
     new TableReader('d', { mnode }, connection.signal),
     { id: 7, pipe: 'p', prefix: '', run: 1 },
   );

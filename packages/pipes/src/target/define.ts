@@ -231,15 +231,11 @@ class Definer {
     let earlier: Conflict | undefined;
     for (const { tag, own, sent } of differingTags(copy, wanted)) {
       const field = known.find(({ colId }) => colId === tag.colId);
-      const isNewer =
-        table.uid === undefined
-          ? mode === 'overwrite'
-          : newerTags.some((id) => id === field?.sourceId);
+      const isNewer = newerTags.some((id) => id === field?.sourceId);
       // The value is that of an earlier tag of this name, which only the target still has.
       if (sent === null && field?.isReused === true && !isNewer) {
         const reason = `the target has a value where the source has NULL, in tag ${tag.name}, which may have been added again`;
-        if (mode === 'check' && table.uid !== undefined)
-          earlier = conflictOf(table, 'superset', reason);
+        if (mode === 'check') earlier = conflictOf(table, 'superset', reason);
         continue;
       }
       // Outside a circle, a NULL may be newer than the value of a restored source.
@@ -264,10 +260,6 @@ class Definer {
   }
 
   #note(table: SourceTable, conflict: Conflict | undefined): void {
-    if (conflict === undefined) return;
-    // A sender without ids would stop the table for any conflict.
-    const isUnderstood =
-      stopsRows(conflict) || table.uid !== undefined || this.#request.mode === 'check';
-    if (isUnderstood) this.conflicts.set(table, conflict);
+    if (conflict !== undefined) this.conflicts.set(table, conflict);
   }
 }

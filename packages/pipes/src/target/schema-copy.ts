@@ -219,8 +219,7 @@ export class SchemaCopy {
         };
       names.add(name);
     }
-    if (schema.kind !== 'copy' || meta === undefined || this.#layout.uid === undefined)
-      return undefined;
+    if (schema.kind !== 'copy' || meta === undefined) return undefined;
     const growth = planSchemaGrowth(meta.schema, this.#wanted().shape(meta.schema));
     return 'actions' in growth && growth.actions.length === 0 ? { kind: 'fits', meta } : undefined;
   }
