@@ -1,8 +1,4 @@
 /** Bound values and the options of `connect()`, on a whole server. */
-import { once } from 'node:events';
-import { createServer, request } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { SQL_BOUND_PATH } from '@tdnode/contracts';
 import { startCluster } from '@tdnode/testcluster';
 import { afterAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import {
@@ -23,8 +19,8 @@ afterAll(async () => {
   await cluster.close();
 });
 
-async function open(options: ConnectOptions, at = url): Promise<Connection> {
-  const connection = await connect(at, { database: 'd', ...options });
+async function open(options: ConnectOptions): Promise<Connection> {
+  const connection = await connect(url, { database: 'd', ...options });
   onTestFinished(() => connection[Symbol.asyncDispose]());
   return connection;
 }
@@ -128,26 +124,8 @@ test("a literal keeps dialect 3.3's comparison after a bound number was cached",
   }
 });
 
-/** Imitates release 0.4.0, which has no call for bound values. */
-async function olderDnode(): Promise<string> {
-  const proxy = createServer((incoming, response) => {
-    const { method, headers } = incoming;
-    const path = incoming.url === SQL_BOUND_PATH ? '/rpc/sql/unknown' : incoming.url;
-    const forwarded = request(url + path, { method, headers }, (answer) =>
-      answer.pipe(response.writeHead(answer.statusCode!, answer.headers)),
-    );
-    incoming.pipe(forwarded);
-  }).listen(0, '127.0.0.1');
-  await once(proxy, 'listening');
-  onTestFinished(() => proxy.close().closeAllConnections());
-  return `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
-}
-
-test.each([
-  ['this release', async () => url],
-  ['an older dnode', olderDnode],
-])('a bound name takes the exact table, and otherwise the lower-case one: %s', async (_, urlOf) => {
-  const own = await open({}, await urlOf());
+test('a bound name takes the exact table, and otherwise the lower-case one', async () => {
+  const own = await open({});
   for (const [name, value] of [
     ['SN1', 1],
     ['sn1', 2],

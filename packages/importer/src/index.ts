@@ -15,4 +15,3 @@ export { RecordReader } from './read/record-reader.ts';
 export { zoneInHeading } from './time/header-hints.ts';
 export { FORMAT_NAMES } from './time/time-reading.ts';
 export { csvField, needsQuotes, spreadsheetField } from './write/field.ts';
-export { insertRows } from './write/older-server.ts';

@@ -56,7 +56,7 @@ export async function openSite() {
         execute: async (sql) => {
           await client.execute(sql);
         },
-        write: async (rows) => (await client.importRows(rows))!,
+        write: (rows) => client.importRows(rows),
         async query(sql) {
           const { columns, rows } = await collectRows(await client.execute(sql));
           return rows.map((row) =>

@@ -40,8 +40,6 @@ const BUILD_FOLDER = path.dirname(fileURLToPath(import.meta.url));
 /** The conventional exit status after SIGINT. */
 const INTERRUPTED = 130;
 const HISTORY_FILE = '.taos_history';
-/** Generated statements are limited to maxSQLLength divided by this. */
-const SQL_SHARE = 2;
 const DEFAULT_PASSWORD_NOTICE =
   "root still has the default password; change it: alter user root pass 'a better one';\n\n";
 
@@ -198,7 +196,7 @@ ${releaseName}. Type help for the shell's commands.
   }
 
   async #open(isInteractive: boolean, screen = this.#screen): Promise<Session> {
-    const { endPoints, zone, tls, config } = this.#settings;
+    const { endPoints, zone, tls } = this.#settings;
     const { user, database, isRawTime, isStrict } = this.#given;
     const server = await connect({
       endPoints,
@@ -221,7 +219,6 @@ ${releaseName}. Type help for the shell's commands.
       isInteractive,
       isStrict,
       onFailedWrite: () => (this.#hasFailedWrite = true),
-      maxSqlBytes: Math.floor(config.maxSQLLength / SQL_SHARE),
     });
   }
 

@@ -1,4 +1,4 @@
-/** Binds values in the client, for the requests that take only text: subscriptions, and statements for release 0.4.0. */
+/** Binds values in the client, for subscriptions, whose requests take only text. */
 import { TaosError } from '@tdnode/common';
 import { NetworkError } from '@tdnode/contracts';
 import { BoundStatement, printTableName, type BoundValue, type NameCatalog } from '@tdnode/sql';
@@ -11,14 +11,10 @@ export async function bindHere(
   client: SqlClient,
   sql: string,
   values: readonly BoundValue[],
-  { hasMarks }: { readonly hasMarks: boolean },
 ): Promise<Uint8Array> {
   const statement = new BoundStatement(sql, values);
-  // Unless the text marks its bound values, a comparison with `tbname` cannot be made exact.
-  // Passing dialect 3 skips the lookup of those names, which only dialect 2 needs.
-  const dialect = hasMarks ? undefined : 3;
-  await statement.resolveNames({ catalog: catalogOf(client), db: client.db, dialect });
-  return statement.toBytes({ hasMarks });
+  await statement.resolveNames({ catalog: catalogOf(client), db: client.db, dialect: undefined });
+  return statement.toBytes();
 }
 
 /** Looks names up with statements that need no right to read. */

@@ -3,7 +3,14 @@ import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { encode } from '@tdnode/codec';
-import { ErrorCode, SqlType, TaosError, encodeBatch, f64Vector } from '@tdnode/common';
+import {
+  DIALECT_HEADER,
+  ErrorCode,
+  SqlType,
+  TaosError,
+  encodeBatch,
+  f64Vector,
+} from '@tdnode/common';
 import {
   SQL_HELLO_PATH,
   SQL_PATH,
@@ -15,6 +22,7 @@ import {
 import { until } from '@tdnode/testkit';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { FrameKind, frameHeader } from '../../../rpc/src/wire/stream-frame.ts';
+import { RETRY_EVERYTHING, SqlClient } from '../sql/sql-client.ts';
 import { connect } from './connect.ts';
 
 const frame = (kind: FrameKind, payload: Uint8Array): Buffer =>
@@ -35,8 +43,10 @@ const succeed: Answer = (response) => response.end(Buffer.concat([ONE_ROW, END])
 const cutOff: Answer = (response) => response.end(ONE_ROW);
 const hang: Answer = () => {};
 
-const welcome: Answer = (response) =>
+/** That of releases up to 0.5.0. */
+const oldWelcome: Answer = (response) =>
   response.end(encode(sqlWelcome, { version: '', timezone: 'UTC', endPoints: [] }));
+const welcome: Answer = (response) => oldWelcome(response.setHeader(DIALECT_HEADER, '3'));
 
 async function dnode(answer: Answer, greet = welcome) {
   const counts = { statements: 0, probes: 0 };
@@ -148,4 +158,22 @@ test('wrong arguments are named', async () => {
   await expect(connect(url, { token: 'tdn.root.cut' })).rejects.toThrow('does not have the form');
   await expect(connect(url, { ca: 'pem' })).rejects.toThrow('needs an https: URL');
   await expect(connect(url, { retryTimeoutMs: NaN })).rejects.toThrow('not NaN');
+});
+
+describe('a server that is too old', () => {
+  const refusal = { detail: expect.stringContaining('is too old for this client: upgrade it') };
+
+  test('is refused by connect()', async () => {
+    const { url, counts } = await dnode(succeed, oldWelcome);
+    await expect(connect(url)).rejects.toMatchObject(refusal);
+    expect(counts.statements).toBe(0);
+  });
+
+  test('is refused by a tool that discovers dnodes', async () => {
+    const endPoint = new URL((await dnode(succeed, oldWelcome)).url).host;
+    const login = { user: 'root', password: 'taosdata' };
+    const client = new SqlClient({ ...RETRY_EVERYTHING, ...login, endPoint, dialect: 2 });
+    onTestFinished(() => client.close());
+    await expect(client.discover()).rejects.toMatchObject(refusal);
+  });
 });

@@ -135,9 +135,7 @@ class ClientConnection implements Connection {
       checkOptions(options, ['sql', 'parameters', 'topic', 'from', 'resume']);
       const { sql: written = '', parameters, ...start } = options;
       const values = boundValuesOf(written, parameters);
-      const sql = values
-        ? await bindHere(this.#client, written, values, { hasMarks: true })
-        : written;
+      const sql = values ? await bindHere(this.#client, written, values) : written;
       const format = { bigintAsNumber: this.#bigintAsNumber };
       const onClose = (): void => void this.#subscriptions.delete(subscription);
       const subscription = new RowSubscription<T>(this.#client, { sql, ...start }, format, onClose);
@@ -173,13 +171,9 @@ class ClientConnection implements Connection {
   ): Promise<T> {
     return this.#call(() => {
       const values = boundValuesOf(sql, parameters);
-      const bound = values && {
-        values,
-        asText: () => bindHere(this.#client, sql, values, { hasMarks: false }),
-      };
       if (outlineOf(sql).verb === 'subscribe')
         throw invalidCall('the result of this statement never ends: use subscribe()');
-      return this.#client.consume(sql, { ...settingsOf(options), bound }, (result) => {
+      return this.#client.consume(sql, { ...settingsOf(options), values }, (result) => {
         if (result.warning !== undefined) this.#warn(result.warning);
         return read(result);
       });

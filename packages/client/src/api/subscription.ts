@@ -68,10 +68,8 @@ export class RowSubscription<T> implements Subscription<T> {
   }
 
   #decode({ batch, column_meta, precision, source, token }: FeedRows): Message<T> {
-    if (batch === undefined)
-      throw invalidCall('subscriptions need release 0.4.0 on all listed dnodes');
     const columns = column_meta.map(([name, type, bytes]) => ({ name, type, bytes }));
-    const aligned = new Uint8Array(Buffer.from(batch, 'base64'));
+    const aligned = new Uint8Array(Buffer.from(batch!, 'base64'));
     const rows = rowsOf(decodeBatch(aligned), { columns, precision }, this.#format);
     return { rows: rows as T[], source, token };
   }

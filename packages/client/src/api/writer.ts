@@ -164,9 +164,7 @@ export class BatchWriter implements Writer {
     }
     if (written.refused + written.expired === 0) return;
     if (this.#onRefused === undefined) throw refusalOf(written);
-    // Release 0.4.0 names only the first invalid rows, and no expired ones.
-    const positions = written.refusedRows ?? written.refusals.map(({ row }) => row);
-    this.#onRefused(refusalOf(written), batch.rowsAt(positions));
+    this.#onRefused(refusalOf(written), batch.rowsAt(written.refusedRows!));
   }
 
   #fail(error: unknown): void {

@@ -1,7 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { backoffMs, withJitter, type Backoff, type Clock, type Random } from '@tdnode/common';
 import {
-  CACHE_LEASE_MS,
   NO_POSITION,
   catalogCalls,
   changesAfter,
@@ -112,10 +111,7 @@ export class CatalogWatcher {
     const news = await this.#finder.call(catalogCalls.changes, request, { signal });
     this.apply(news);
     if (signal.aborted) return;
-    // An mnode below `Level.cacheLeases` grants no lease, and its renames do not wait for one to
-    // end. The default duration can then safely count from now instead of from `sentAt`.
-    if (news.leaseMs === undefined) this.#events.onUpToDate(clock.monotonic() + CACHE_LEASE_MS);
-    else this.#events.onUpToDate(sentAt + news.leaseMs);
+    this.#events.onUpToDate(sentAt + news.leaseMs!);
   }
 
   async #poll(signal: AbortSignal): Promise<void> {

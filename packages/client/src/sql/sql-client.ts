@@ -5,7 +5,6 @@ import {
   ErrorCode,
   MISSING_HISTORY_HEADER,
   TaosError,
-  dialectNamed,
   sleep,
   waitAtMost,
   type MissingHistory,
@@ -15,6 +14,7 @@ import {
   CHILDREN_ONLY_HEADER,
   MAX_SQL_BYTES,
   MAX_SQL_REQUEST_BYTES,
+  OLDEST_RELEASE,
   REFUSED_ROWS_HEADER,
   REFUSES_EXPIRED_HEADER,
   ROW_IMPORT_PATH,
@@ -50,13 +50,7 @@ import {
 } from './failover.ts';
 import { readFeed, type FeedMessage } from './read-feed.ts';
 import { readResult, readWritten } from './read-result.ts';
-import {
-  Transport,
-  bytesOf,
-  isUnknownPath,
-  type Reply,
-  type TransportOptions,
-} from './transport.ts';
+import { Transport, bytesOf, type Post, type TransportOptions } from './transport.ts';
 
 /** The dnodes, credentials and defaults of a `SqlClient`. */
 export interface SqlClientOptions
@@ -88,14 +82,14 @@ export interface SqlSettings extends RetrySettings {
   readonly db?: string;
   readonly timezone?: string | undefined;
   readonly dialect?: SqlDialect | undefined;
-  readonly bound?: BoundSettings | undefined;
+  /** The values of its placeholders. */
+  readonly values?: BoundValues | undefined;
 }
 
-/** The values of a statement's placeholders. */
-export interface BoundSettings {
-  readonly values: BoundValues;
-  /** Returns the statement with the values filled in, for a dnode that accepts only text. */
-  readonly asText: () => Promise<Uint8Array>;
+/** A dnode's response to a hello. */
+interface Welcome extends SqlWelcome {
+  /** The dialect of statements that choose none. */
+  readonly dialectName: string;
 }
 
 /** A subscription. Its `retryTimeoutMs` and `dnodeIndex` apply only until it has started. */
@@ -148,15 +142,8 @@ export class SqlClient {
   readonly #transport: Transport;
   readonly #failover: Failover;
   readonly #connection: SqlConnection;
-  /**
-   * The endpoints of dnodes that accept no bound values (release 0.4.0). The heartbeat empties the
-   * set, so that their upgrade is noticed.
-   */
-  readonly #takingOnlyText = new Set<string>();
   #db: string | undefined;
   #timezone: string | undefined;
-  /** As of the last hello. */
-  #defaultDialect: SqlDialect | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
 
   constructor(options: SqlClientOptions) {
@@ -192,16 +179,14 @@ export class SqlClient {
     const welcome = await this.#greet();
     if (this.#options.keepsZone === true) this.#timezone ??= welcome.timezone;
     this.#heartbeat ??= setInterval(() => {
-      this.#takingOnlyText.clear();
       this.#greet().catch(() => undefined); // the next statement reports the failure
     }, HELLO_MS).unref();
     return welcome;
   }
 
-  /** Asks for the dialect of statements that choose none. Undefined if the dnode is too old to tell. */
-  async defaultDialect(): Promise<SqlDialect | undefined> {
-    await this.#greet();
-    return this.#defaultDialect;
+  /** Asks for the name of the dialect of statements that choose none. */
+  async defaultDialectName(): Promise<string> {
+    return (await this.#greet()).dialectName;
   }
 
   /**
@@ -211,6 +196,10 @@ export class SqlClient {
   async discover(): Promise<readonly string[]> {
     const settings = { retryTimeoutMs: DISCOVERY_TIMEOUT_MS };
     const { columns, rows } = await this.consume('show dnodes', settings, collectRows);
+    // Refuses a server that is too old, which the loop below would only call unreachable.
+    await this.#retry({ ...settings, isRepeatable: true }, (endPoint) =>
+      this.#hello(endPoint, false),
+    );
     const at = columns.findIndex(({ name }) => name === 'end_point');
     const stateAt = columns.findIndex(({ name }) => name === 'status');
     const ready = rows.filter((row) => row[stateAt] === 'ready').map((row) => String(row[at]));
@@ -241,11 +230,11 @@ export class SqlClient {
   ): Promise<T> {
     const bytes = typeof sql === 'string' ? Buffer.from(sql) : sql;
     const { signal } = settings;
-    const post = this.#poster(bytes, settings);
+    const request = this.#requestOf(bytes, settings);
     const { verb } = outlineOf(decoder.decode(bytes.subarray(0, VERB_BYTES)));
     const isRepeatable = READ_VERBS.has(verb) || settings.isRepeatable;
     return this.#retry({ ...settings, isRepeatable }, async (endPoint) => {
-      const reply = await post(endPoint);
+      const reply = await this.#transport.post(endPoint, request);
       const result = await readResult(reply, signal);
       if (result.kind === 'affected' && result.db !== undefined) this.#db = result.db;
       return read(result);
@@ -266,20 +255,16 @@ export class SqlClient {
     );
   }
 
-  /** Writes the rows of a file. Resolves with undefined if the dnode is of a release before 0.5.0. */
-  importRows(rows: RowImport, settings: RetrySettings = {}): Promise<RowsImported | undefined> {
+  /** Writes the rows of a file. */
+  importRows(rows: RowImport, settings: RetrySettings = {}): Promise<RowsImported> {
     const request = {
       path: ROW_IMPORT_PATH,
       body: encode(rowImport, rows),
       signal: settings.signal,
     };
     return this.#retry(settings, async (endPoint) => {
-      try {
-        return decode(rowsImported, await bytesOf(await this.#transport.post(endPoint, request)));
-      } catch (error) {
-        if (isUnknownPath(error)) return undefined;
-        throw error;
-      }
+      const reply = await this.#transport.post(endPoint, request);
+      return decode(rowsImported, await bytesOf(reply));
     });
   }
 
@@ -335,46 +320,25 @@ export class SqlClient {
     await this.#transport.close();
   }
 
-  /** Returns a function that sends the statement to a dnode. */
-  #poster(sql: Uint8Array, settings: SqlSettings): (endPoint: string) => Promise<Reply> {
-    const { db = this.#db, timezone = this.#timezone, signal, bound } = settings;
+  #requestOf(sql: Uint8Array, settings: SqlSettings): Post {
+    const { db = this.#db, timezone = this.#timezone, signal, values } = settings;
     const dialect = settings.dialect ?? this.#options.dialect;
     const { missingHistory } = this.#options;
     const headers =
       missingHistory === undefined ? {} : { [MISSING_HISTORY_HEADER]: missingHistory };
-    const requestOf = (text: Uint8Array) => {
-      requireLength(text, MAX_SQL_BYTES);
-      return {
-        sql: text,
-        db,
-        timezone,
-        connection: this.#connection,
-        ...(dialect === undefined ? {} : { dialect }),
-      };
+    requireLength(sql, MAX_SQL_BYTES);
+    const request = {
+      sql,
+      db,
+      timezone,
+      connection: this.#connection,
+      ...(dialect === undefined ? {} : { dialect }),
     };
-    const post = (endPoint: string, path: string, body: Uint8Array): Promise<Reply> =>
-      this.#transport.post(endPoint, { path, headers, body, signal });
-    if (bound === undefined) {
-      const body = encode(sqlRequest, requestOf(sql));
-      return (endPoint) => post(endPoint, SQL_PATH, body);
-    }
-    const body = encode(boundSqlRequest, { values: bound.values, request: requestOf(sql) });
+    if (values === undefined)
+      return { path: SQL_PATH, headers, body: encode(sqlRequest, request), signal };
+    const body = encode(boundSqlRequest, { values, request });
     requireLength(body, MAX_SQL_REQUEST_BYTES);
-    return async (endPoint) => {
-      if (!this.#takingOnlyText.has(endPoint))
-        try {
-          return await post(endPoint, SQL_BOUND_PATH, body);
-        } catch (error) {
-          if (!isUnknownPath(error)) throw error;
-        }
-      const reply = await post(
-        endPoint,
-        SQL_PATH,
-        encode(sqlRequest, requestOf(await bound.asText())),
-      );
-      this.#takingOnlyText.add(endPoint);
-      return reply;
-    };
+    return { path: SQL_BOUND_PATH, headers, body, signal };
   }
 
   #retry<T>(settings: RetrySettings, send: (endPoint: string) => Promise<T>): Promise<T> {
@@ -383,7 +347,7 @@ export class SqlClient {
     return this.#failover.run({ ...settings, isRepeatable, retryTimeoutMs }, send);
   }
 
-  #greet(): Promise<SqlWelcome> {
+  #greet(): Promise<Welcome> {
     // At most one round, so that a wrong address fails quickly.
     const retryTimeoutMs = this.#options.retryTimeoutMs === undefined ? undefined : 0;
     return this.#failover.run({ isRepeatable: true, retryTimeoutMs }, async (endPoint) => {
@@ -394,16 +358,24 @@ export class SqlClient {
     });
   }
 
-  async #hello(endPoint: string, isLeaving: boolean): Promise<SqlWelcome> {
+  async #hello(endPoint: string, isLeaving: boolean): Promise<Welcome> {
     const reply = await this.#transport.post(endPoint, {
       path: SQL_HELLO_PATH,
       lane: 'control',
       body: encode(sqlHello, { connection: this.#connection, isLeaving }),
       timeoutMs: HELLO_TIMEOUT_MS,
     });
-    this.#defaultDialect = dialectNamed(String(reply.headers[DIALECT_HEADER]));
-    return decode(sqlWelcome, await bytesOf(reply));
+    const body = await bytesOf(reply);
+    const dialectName = reply.headers[DIALECT_HEADER];
+    // A dnode does not tell its release, but every one that lacks calls of this client lacks the header.
+    if (typeof dialectName !== 'string') throw serverTooOld(endPoint);
+    return { ...decode(sqlWelcome, body), dialectName };
   }
+}
+
+function serverTooOld(endPoint: string): TaosError {
+  const detail = `${endPoint} is too old for this client: upgrade it to TDnode ${OLDEST_RELEASE} or later`;
+  return new TaosError(ErrorCode.RPC_INVALID_VERSION, undefined, { detail });
 }
 
 function requireLength({ length }: Uint8Array, maxBytes: number): void {

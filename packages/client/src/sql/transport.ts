@@ -13,7 +13,7 @@ export interface TransportOptions {
   readonly tls?: ClientTls | undefined;
   /** For a client that is not configured by taos.cfg. */
   readonly tlsAdvice?: TlsAdvice;
-  /** Asks for the server's dialect for drivers, instead of that for the shell. Older dnodes have only one. */
+  /** Asks for the server's dialect for drivers, instead of that for the shell. */
   readonly isDriver?: boolean;
   /** See `SilenceWatch`. By default, a request waits for as long as its socket is open. */
   readonly silenceTimeoutMs?: number;
@@ -35,17 +35,6 @@ export interface Post {
 export interface Reply {
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly chunks: AsyncGenerator<Buffer, void>;
-}
-
-/** A refusal from something other than a dnode of this release, for example of an unknown path. */
-class RefusedRequest extends NetworkError {}
-
-/** Whether a request failed because its path is not served there. */
-export function isUnknownPath(error: unknown): boolean {
-  return (
-    error instanceof RefusedRequest ||
-    (error instanceof TaosError && error.code === ErrorCode.RPC_INVALID_MSG_TYPE)
-  );
 }
 
 const BINARY_TYPE = 'application/octet-stream';
@@ -169,13 +158,7 @@ async function refusalOf(reply: Reply, status: number, endPoint: string): Promis
 
   // A proxy also sends these when it has lost the response.
   const wasSent = status >= 500;
-  const hint = wasSent
-    ? ''
-    : ', not as a dnode: check the port (serverPort 6030, or REST 6041 from release 0.4.0)';
+  const hint = wasSent ? '' : ', not as a dnode: check the port (serverPort 6030, or REST 6041)';
   const detail = `${endPoint} answers with HTTP status ${status}${hint}`;
-  return new (wasSent ? NetworkError : RefusedRequest)(
-    ErrorCode.RPC_NETWORK_UNAVAIL,
-    wasSent,
-    detail,
-  );
+  return new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, wasSent, detail);
 }

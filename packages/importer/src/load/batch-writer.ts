@@ -26,7 +26,6 @@ export class BatchWriter {
   readonly #job: ImportJob;
   readonly #plan: ImportPlan;
   readonly #tally: Tally;
-  readonly #keepsFirst: boolean;
   readonly #rule: DuplicateRule | undefined;
   /** The timestamp comes first. */
   readonly #columns: readonly PlannedColumn[];
@@ -36,13 +35,11 @@ export class BatchWriter {
   /** The batch in flight; resolves with its failure, if any. */
   #sending: Promise<{ readonly error: unknown } | void> = Promise.resolve();
 
-  /** `keepsFirst`: whether the database has `update 0`. */
-  constructor(job: ImportJob, plan: ImportPlan, keepsFirst: boolean, tally: Tally) {
+  constructor(job: ImportJob, plan: ImportPlan, tally: Tally) {
     this.#job = job;
     this.#plan = plan;
     this.#tally = tally;
-    this.#keepsFirst = keepsFirst;
-    this.#rule = ruleOf(job.options.overwrite, keepsFirst);
+    this.#rule = ruleOf(job.options.overwrite);
     this.#columns = [plan.columns.find(({ role }) => role === 'time')!, ...valueColumns(plan)];
     this.#tags = plan.columns.filter(({ role }) => role === 'tag');
     this.#hasNames = plan.columns.some(({ role }) => role === 'tbname');
@@ -135,8 +132,6 @@ export class BatchWriter {
       isByTags: this.#hasChildren && !this.#hasNames,
       // Under any other rule, an absent value is the same as NULL.
       omitted: this.#rule === 'overwrite' ? columns.map((_, i) => batch.absentIn(i, rows)) : [],
-      tagTypes: this.#tags.map(typeOf),
-      keepsFirst: this.#keepsFirst,
     };
   }
 
@@ -156,7 +151,6 @@ export class BatchWriter {
     // The server's `discarded` includes the repeats within the file, which are counted separately.
     const kept = Math.max(0, (discarded ?? 0) - repeated);
     tally.discarded += kept;
-    tally.isUncounted ||= discarded === undefined && this.#keepsFirst;
     tally.warning ??= warning;
     tally.accept(rows.length - kept, repeated, repeated === 0 ? undefined : firstRepeatedLine);
   }
@@ -167,11 +161,8 @@ function typeOf({ converter, sqlType }: PlannedColumn): SqlType {
   return converter instanceof NumberConverter ? converter.type : sqlType;
 }
 
-/**
- * The rule for rows with existing timestamps. Undefined if the database's `update` option already
- * does what is asked, so that the import also works with older releases.
- */
-function ruleOf(overwrite: boolean | undefined, keepsFirst: boolean): DuplicateRule | undefined {
-  if (overwrite === true) return 'overwrite';
-  return overwrite === false && !keepsFirst ? 'ignore' : undefined;
+/** The rule for rows with existing timestamps. Undefined leaves them to the database's `update` option. */
+function ruleOf(overwrite: boolean | undefined): DuplicateRule | undefined {
+  if (overwrite === undefined) return undefined;
+  return overwrite ? 'overwrite' : 'ignore';
 }

@@ -145,11 +145,10 @@ test('a first row stays although a later column of dates is empty in it', async 
 });
 
 test('bad rows are refused by line, by the importer or the server; the others are written', async () => {
-  const onInsert = (sql: string) => {
-    if (sql.includes('old')) throw new TaosError(ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE);
-  };
+  const refusalOf = (values: string) =>
+    values.includes('old') ? 'Timestamp data out of range' : undefined;
   const file = `ts,v,s\nnever,1,a\n1,1,"two\nlines"\n2,x,a\n3,1,a,b\n4,1,"a" b\n5,1,old\n1,1,"two\nlines"\n6,1,ok\n`;
-  const result = await load(file, { onInsert });
+  const result = await load(file, { refusalOf });
   expect(result).toMatchObject({
     read: 8,
     written: 2,
@@ -167,9 +166,26 @@ test('bad rows are refused by line, by the importer or the server; the others ar
   expect(result.rows).toBe("(1,1,'two\nlines')(1,1,'two\nlines')(6,1,'ok')");
 });
 
-test('a long file goes in bounded statements; a failure says how far it got', async () => {
+test.each([
+  ['', 'insert into'],
+  ['true', 'insert or replace into'],
+  ['false', 'insert or ignore into'],
+])('the option overwrite=%s reaches the server', async (overwrite, head) => {
+  expect((await load('1,1,a', { options: { overwrite } })).statements).toEqual([
+    expect.stringContaining(head),
+  ]);
+});
+
+test('overwriting leaves out the keys that a line omits', async () => {
+  const lines = '{"ts":1,"v":7}\n{"ts":2,"v":null,"s":"a"}';
+  expect((await load(lines, { options: { overwrite: 'yes' } })).statements).toEqual([
+    "insert or replace into d.t (ts,v) values (1,7) d.t (ts,v,s) values (2,NULL,'a')",
+  ]);
+});
+
+test('a long file goes in bounded writes; a failure says how far it got', async () => {
   const file = Array.from({ length: 20_000 }, (_, i) => `${MS + i},${i},"中\n${i}"\n`).join('');
-  const whole = await load(file, { maxSqlBytes: 50_000 });
+  const whole = await load(file, { maxWriteBytes: 25_000 });
   expect(whole).toMatchObject({ read: 20_000, written: 20_000 });
   expect(whole.rows).toBe(
     Array.from({ length: 20_000 }, (_, i) => `(${MS + i},${i},'中\n${i}')`).join(''),
@@ -181,7 +197,7 @@ test('a long file goes in bounded statements; a failure says how far it got', as
   const onInsert = () => {
     if (++count === 3) throw new TaosError(ErrorCode.TSC_DISCONNECTED);
   };
-  const { written, stopped } = await load(file, { maxSqlBytes: 50_000, onInsert });
+  const { written, stopped } = await load(file, { maxWriteBytes: 25_000, onInsert });
   expect(stopped).toMatchObject({
     afterLine: written * 2 - 1,
     error: { code: ErrorCode.TSC_DISCONNECTED },

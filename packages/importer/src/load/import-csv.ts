@@ -76,7 +76,7 @@ export async function importCsv(job: ImportJob): Promise<ImportSummary> {
     for (const sql of plan.statements) await job.database.execute(sql);
     const update = await updateOf(job);
     const pass = passOver(job, plan, tally, { isPreview: false, update });
-    const writer = new BatchWriter(job, plan, update === 0, tally);
+    const writer = new BatchWriter(job, plan, tally);
     const failure = await writeRows(pass, writer);
     const summary = summaryOf(plan, tally, pass);
     return failure === undefined
@@ -234,8 +234,6 @@ function notesOf({ job, plan, tally, sequencer, widener }: Pass): string[] {
     const time = plan.columns.find(({ role }) => role === 'time')!;
     notes.push(...unusedMillisecondNotes(time, usedColumns(plan.fileColumns, job.options)));
   }
-  if (tally.isUncounted)
-    notes.push('until the server is upgraded, rows that update 0 discards are counted as written');
   if (tally.warning !== undefined) notes.push(tally.warning);
   return notes;
 }

@@ -15,8 +15,6 @@ export class Tally {
   written = 0;
   /** Rows whose timestamps the table had before, and kept. */
   discarded = 0;
-  /** Set if the server may have discarded rows without counting them. */
-  isUncounted = false;
   /** Rows with the table and timestamp of an earlier row of the file. */
   repeated = 0;
   refused = 0;

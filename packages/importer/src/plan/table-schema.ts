@@ -29,9 +29,6 @@ export interface ImportedRows {
   readonly rule?: DuplicateRule;
   readonly isByTags: boolean;
   readonly omitted: readonly Uint8Array[];
-  /** For an older server: the types of `tagNames`, and whether the database has `update 0`. */
-  readonly tagTypes: readonly SqlType[];
-  readonly keepsFirst: boolean;
 }
 
 /** What became of such rows; see the server's `rowsImported`. */

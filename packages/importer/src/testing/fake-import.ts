@@ -1,10 +1,11 @@
-/** Imports into a fake server that records the statements, and the rows as an older server gets them. */
+/** Imports into a fake server that records the statements, and each write as an INSERT statement. */
 import { gunzipSync } from 'node:zlib';
 import { ErrorCode, TaosError, timeZone } from '@tdnode/common';
 import { importCsv, type ImportSummary } from '../load/import-csv.ts';
 import { parseImportOptions } from '../options.ts';
 import type { ImportJob } from '../plan/import-plan.ts';
-import { insertRows } from '../write/older-server.ts';
+import type { ImportOutcome, ImportedRows } from '../plan/table-schema.ts';
+import { printInsert, printRows } from './rows-as-sql.ts';
 
 /** The time of `now` in a file. */
 export const NOW_MS = Date.UTC(2024, 5, 1);
@@ -19,9 +20,11 @@ export interface Setup {
   columns?: string[];
   zone?: string;
   precision?: string;
-  maxSqlBytes?: number;
+  maxWriteBytes?: number;
   isPipe?: boolean;
   onInsert?: (sql: string) => void;
+  /** Returns the reason if the server refuses the row with these values. */
+  refusalOf?: (values: string) => string | undefined;
 }
 
 /** A job, and the list that receives its statements without backquotes. */
@@ -29,13 +32,22 @@ export function setUp(
   data: string | Uint8Array,
   setup: Setup = {},
 ): { job: ImportJob; statements: string[] } {
-  const { schema = PLAIN, options = {}, precision = 'ms', maxSqlBytes = 1e6 } = setup;
+  const { schema = PLAIN, options = {}, precision = 'ms', maxWriteBytes = 500_000 } = setup;
   const statements: string[] = [];
   const bytes = Buffer.from(data);
-  const run = async (sql: string): Promise<{ rows: number }> => {
+  const run = async (sql: string): Promise<void> => {
     setup.onInsert?.(sql);
     statements.push(sql.replaceAll('`', ''));
-    return { rows: Infinity };
+  };
+  const write = async (request: ImportedRows): Promise<ImportOutcome> => {
+    const rows = printRows(request);
+    const reasons = rows.map(({ values }) => setup.refusalOf?.(values));
+    const stored = rows.filter((_, i) => reasons[i] === undefined);
+    await run(printInsert(stored, request.rule));
+    const refusals = reasons.flatMap((reason, i) =>
+      reason === undefined ? [] : { reason, rows: [i] },
+    );
+    return { refusals, discarded: 0 };
   };
   const job: ImportJob = {
     async *open() {
@@ -57,7 +69,7 @@ export function setUp(
     options: parseImportOptions(schema === null ? { create: 'yes', ...options } : options),
     zone: timeZone(setup.zone ?? 'UTC'),
     nowMs: NOW_MS,
-    maxWriteBytes: maxSqlBytes / 2,
+    maxWriteBytes,
     database: {
       async query(sql) {
         if (sql === 'show databases') return [{ name: 'd', precision }];
@@ -69,13 +81,9 @@ export function setUp(
           return { name, type, width, note };
         });
       },
-      createDatabase: async (sql) => {
-        await run(sql);
-      },
-      execute: async (sql) => {
-        await run(sql);
-      },
-      write: (rows) => insertRows(rows, run, maxSqlBytes),
+      createDatabase: run,
+      execute: run,
+      write,
     },
   };
   return { job, statements };

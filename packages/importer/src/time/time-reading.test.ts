@@ -208,7 +208,7 @@ test('an import that stops does not count waiting rows as done', async () => {
   const onInsert = (sql: string) => {
     if (sql.endsWith(',3)')) throw new Error('disconnected');
   };
-  const setup = { ...BERLIN, options: { tags: 'g' }, maxSqlBytes: 1, onInsert };
+  const setup = { ...BERLIN, options: { tags: 'g' }, maxWriteBytes: 1, onInsert };
   expect((await read('time;g', lines, setup)).stopped).toMatchObject({ afterLine: 2 });
 });
 

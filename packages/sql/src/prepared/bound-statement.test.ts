@@ -29,7 +29,7 @@ function statementOf(sql: string, values: readonly (Value | readonly Value[])[])
 async function bind(sql: string, ...values: (Value | readonly Value[])[]): Promise<string> {
   const statement = statementOf(sql, values);
   await statement.resolveNames({ catalog, db: 'd', dialect: 2 });
-  return statement.toBytes({ hasMarks: true }).toString();
+  return statement.toBytes().toString();
 }
 
 async function toRun(sql: string, ...values: (Value | readonly Value[])[]) {
@@ -140,9 +140,7 @@ test.each([
 test('a value cannot be SQL, and needs its placeholder', () => {
   const sent = new BoundStatement('select ?', [{ form: 'integer', text: '1 or true' }]);
   const refusal = (detail: string) => expect.objectContaining({ detail });
-  expect(() => sent.toBytes({ hasMarks: true })).toThrow(
-    refusal('parameter 1 is sent as a number, but is none'),
-  );
+  expect(() => sent.toBytes()).toThrow(refusal('parameter 1 is sent as a number, but is none'));
   expect(() => statementOf('select ?, ?', [])).toThrow(
     refusal('the statement has 2 placeholders, but 0 values are bound'),
   );

@@ -147,19 +147,18 @@ export class BoundStatement {
 
   /** The statement for a coordinator. */
   toRun(): BoundSql {
-    if (this.#isInsert || DEFINING_VERBS.has(this.#verb))
-      return { sql: this.toBytes({ hasMarks: true }) };
+    if (this.#isInsert || DEFINING_VERBS.has(this.#verb)) return { sql: this.toBytes() };
     const { text, bindings } = this.#withBindings();
     return { sql: Buffer.from(text), bindings };
   }
 
   /**
    * The statement as text alone, without `Bindings`: UTF-8, except for the bytes that an insert
-   * stores. With `hasMarks`, values get `BOUND_MARK` where they need it.
+   * stores. Values get `BOUND_MARK` where they need it.
    */
-  toBytes({ hasMarks }: { readonly hasMarks: boolean }): Buffer {
+  toBytes(): Buffer {
     if (this.#isInsert && this.#needsCasts()) return this.#toRawBytes();
-    return Buffer.from(this.#filled(this.#tokens(hasMarks)).text);
+    return Buffer.from(this.#filled(this.#tokens(true)).text);
   }
 
   #withBindings(): { readonly text: string; readonly bindings: Bindings } {

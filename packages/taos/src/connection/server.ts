@@ -18,12 +18,9 @@ export interface Server {
   readonly db: string | undefined;
   /** Runs a statement; throws TaosError. Aborting the signal also cancels it on the server. */
   execute(sql: string, settings: StatementSettings): Promise<SqlCallResult>;
-  /** Stores the valid rows of a file. Resolves with undefined if the dnode takes only SQL for that. */
-  importRows(
-    rows: RowImport,
-    settings: Pick<StatementSettings, 'signal'>,
-  ): Promise<RowsImported | undefined>;
-  /** The user's dialect, or else the server's. Undefined if the dnode is too old to tell. */
-  defaultDialect(): Promise<SqlDialect | undefined>;
+  /** Stores the valid rows of a file. */
+  importRows(rows: RowImport, settings: Pick<StatementSettings, 'signal'>): Promise<RowsImported>;
+  /** The name of the user's dialect, or else of the server's. */
+  defaultDialectName(): Promise<string>;
   close(): Promise<void>;
 }

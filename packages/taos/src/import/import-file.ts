@@ -4,7 +4,6 @@ import { ErrorCode, TaosError, type Clock, type SqlDialect, type TimeZone } from
 import {
   ImportError,
   importCsv,
-  insertRows,
   parseImportOptions,
   previewCsv,
   type Database,
@@ -27,7 +26,6 @@ export interface ImportContext {
   readonly zone: TimeZone;
   /** Undefined: the user's dialect, or else the server's. */
   readonly dialect: SqlDialect | undefined;
-  readonly maxSqlBytes: number;
   readonly encoding?: string | undefined;
   readonly isDryRun?: boolean;
   readonly signal: AbortSignal;
@@ -100,12 +98,7 @@ async function currentDatabase(server: Server, database: Database): Promise<stri
   return typeof name === 'string' ? name : server.db;
 }
 
-function databaseOf({ server, signal, dialect, maxSqlBytes }: ImportContext): Database {
-  let takesRows = true;
-  const insert = async (sql: string): Promise<{ rows: number; warning?: string | undefined }> => {
-    const result = await server.execute(sql, { dialect: 2, signal });
-    return { rows: result.kind === 'affected' ? result.rows : 0, warning: result.warning };
-  };
+function databaseOf({ server, signal, dialect }: ImportContext): Database {
   return {
     async createDatabase(sql) {
       await server.execute(sql, { dialect, signal });
@@ -113,12 +106,7 @@ function databaseOf({ server, signal, dialect, maxSqlBytes }: ImportContext): Da
     async execute(sql) {
       await server.execute(sql, { dialect: 2, signal });
     },
-    async write(rows) {
-      const outcome = takesRows ? await server.importRows(rows, { signal }) : undefined;
-      if (outcome !== undefined) return outcome;
-      takesRows = false;
-      return insertRows(rows, insert, maxSqlBytes);
-    },
+    write: (rows) => server.importRows(rows, { signal }),
     async query(sql) {
       const { columns, rows } = await collectRows(
         await server.execute(sql, { dialect: 2, signal }),

@@ -36,7 +36,6 @@ async function printed(script: string, result: Result, width?: number, db = 'd')
     isRawTime: false,
     isInteractive: width !== PIPE,
     isStrict: false,
-    maxSqlBytes: 1000,
   });
   for (const statement of script.split(';')) await session.run(statement);
   return screen.out.split('Query OK')[0]!;

@@ -44,7 +44,6 @@ function session(
     isRawTime: false,
     isInteractive: false,
     isStrict: false,
-    maxSqlBytes: 1000,
     ...options,
   });
   return { run, screen, server };

@@ -44,8 +44,6 @@ export interface SessionOptions {
   readonly onFailedWrite?: () => void;
   /** `--dry-run`: imports write nothing, and other SQL is skipped, except `use`. */
   readonly isDryRun?: boolean;
-  /** Maximum size of a statement that an import generates. */
-  readonly maxSqlBytes: number;
   /** `--encoding`: the default for scripts and imported files. */
   readonly encoding?: string | undefined;
   /** `--dialect`; undefined: the user's, or else the server's. */
@@ -91,8 +89,10 @@ export class Session {
   showDialect(): Promise<Outcome> {
     const { server, screen } = this.#options;
     return this.#guarded('', async () => {
-      const dialect = this.#dialect ?? (await server.defaultDialect());
-      const name = dialect === undefined ? "the server's default" : dialectName(dialect);
+      const name =
+        this.#dialect === undefined
+          ? await server.defaultDialectName()
+          : dialectName(this.#dialect);
       await screen.write(`SQL dialect: ${name}\n\n`);
       return 'ok';
     });

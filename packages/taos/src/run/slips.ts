@@ -40,8 +40,8 @@ export async function doubtOf(
     };
   } catch (error) {
     if (!(error instanceof TaosError) || settings.signal?.aborted === true) throw error;
-    // `explain` fails on an older server, or for a user who may not read. The statement then runs
-    // without confirmation, and reports its own errors.
+    // `explain` fails for a user who may not read. The statement then runs without confirmation,
+    // and reports its own errors.
     return undefined;
   }
 }

@@ -1,6 +1,6 @@
 /** A fake server and screen for tests, and builders for results. */
 import { SqlType, f64Vector, type Batch, type StrVector } from '@tdnode/common';
-import type { ResultColumn, SqlCallResult } from '@tdnode/contracts';
+import type { ResultColumn, RowsImported, SqlCallResult } from '@tdnode/contracts';
 import type { Server } from '../connection/server.ts';
 import type { Screen } from '../run/screen.ts';
 
@@ -22,13 +22,12 @@ export class FakeServer implements Server {
     return this.#respond(sql, settings.signal);
   }
 
-  /** Like a dnode of an earlier release, so that rows arrive as statements. */
-  async importRows(): Promise<undefined> {
-    return undefined;
+  async importRows(): Promise<RowsImported> {
+    return { refusals: [], discarded: 0 };
   }
 
-  async defaultDialect(): Promise<2> {
-    return 2;
+  async defaultDialectName(): Promise<string> {
+    return '2';
   }
 
   async close(): Promise<void> {}
