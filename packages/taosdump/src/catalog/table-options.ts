@@ -1,7 +1,9 @@
 /** The `comment`, `ttl` and `schema_lock` of tables. They are in the manifest, because `dbs.sql` has neither child tables nor line breaks. */
 import type { SqlClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
+import { OLDEST_RELEASE } from '@tdnode/contracts';
 import { printLiteral, printName, printTableName } from '@tdnode/sql';
+import { DumpError } from '../dump-error.ts';
 import type { SelectedDatabase } from '../selection.ts';
 import { clusterCatalog, type CatalogReader } from './catalog-reader.ts';
 
@@ -18,9 +20,11 @@ export async function readTableOption(
     const rows = catalog.isTdnode ? await catalog.rows(`show ${printName(db)}.${option}s`) : [];
     return new Map(rows.map((row) => [String(row['table_name']), String(row[option])]));
   } catch (error) {
-    // An older release has neither the statement nor the option.
+    // Over REST, nothing else reveals a server that is too old.
     if (error instanceof TaosError && error.code === ErrorCode.TSC_SQL_SYNTAX_ERROR)
-      return new Map();
+      throw new DumpError(
+        `the server cannot show ${option}s: upgrade it to TDnode ${OLDEST_RELEASE} or later`,
+      );
     throw error;
   }
 }

@@ -78,7 +78,7 @@ export interface Manifest {
   readonly files?: number;
 }
 
-/** A row of `show statements`. The optional parts are unknown for a server of release 0.2.0. */
+/** A row of `show statements`. The optional parts are unknown for a `StreamDef`, and in a dump of a 0.2.0 server. */
 export interface StatementDef
   extends
     Pick<StoredStatement, 'sql' | 'sessionDb' | 'dialect'>,

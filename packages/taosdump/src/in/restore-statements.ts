@@ -17,7 +17,7 @@ import {
 } from '@tdnode/sql';
 import type { Rename } from '../arguments.ts';
 import { clusterCatalog } from '../catalog/catalog-reader.ts';
-import { listStatements, statementOfStream, type StatementListing } from '../catalog/statements.ts';
+import { listStatements, statementOfStream } from '../catalog/statements.ts';
 import { DumpError } from '../dump-error.ts';
 import type { StatementDef } from '../format/manifest.ts';
 import type { Output } from '../report/output.ts';
@@ -25,8 +25,10 @@ import { renamed } from '../selection.ts';
 import type { RowsRestore } from './restore-rows.ts';
 import { RollupRestore } from './rollup-restore.ts';
 
-interface Target extends StatementListing {
+interface Target {
   readonly client: SqlClient;
+  /** Those that it had before the restore. */
+  readonly statements: readonly StatementDef[];
 }
 
 /**
@@ -48,7 +50,7 @@ export async function restoreStatements(restore: RowsRestore): Promise<readonly 
     );
     return [];
   }
-  const target = { client, ...(await listStatements(clusterCatalog(client))) };
+  const target = { client, statements: await listStatements(clusterCatalog(client)) };
   const failures: string[] = [];
   const restored: StatementDef[] = [];
   for (const dumped of chosen) {
@@ -72,7 +74,7 @@ export async function restoreStatements(restore: RowsRestore): Promise<readonly 
     for (const difference of [...differencesOf(wanted, after), ...staleStrings(wanted, renames)])
       output.warn(`${describeStored(wanted)} ${difference}`);
   for (const wanted of restored)
-    if (isTransferKind(wanted.kind) && findIn(target, wanted) === undefined)
+    if (isTransferKind(wanted.kind) && findIn(target.statements, wanted) === undefined)
       output.warn(describePaused(wanted));
   await warnOfUnreadableViews(client, restored, output);
   if (scope.tables === undefined) return failures;
@@ -101,7 +103,7 @@ async function restoreOne(
   target: Target,
 ): Promise<string | undefined> {
   if (wanted.user === NO_STREAM_OWNER) return 'it has been stopped since its owner was dropped';
-  const present = findIn(target, wanted);
+  const present = findIn(target.statements, wanted);
   if (present?.db === wanted.db) return undefined;
   if (present?.db === dumped.db) return `the original in ${dumped.db} has its name`;
   if (present !== undefined) throw new DumpError(`its name is taken in ${present.db}`);
@@ -110,10 +112,7 @@ async function restoreOne(
   const { sql, sessionDb, timezone, dialect, user, created, client } = wanted;
   const settings = { dialect, ...(sessionDb && { db: sessionDb }), ...(timezone && { timezone }) };
   const create = (owner: string | undefined): Promise<unknown> =>
-    target.client.execute(
-      target.isOldServer ? sql : printOrigin({ owner, created, client }) + sql,
-      settings,
-    );
+    target.client.execute(printOrigin({ owner, created, client }) + sql, settings);
   try {
     await create(user);
   } catch (error) {
@@ -128,7 +127,10 @@ async function restoreOne(
   return undefined;
 }
 
-function findIn({ statements }: StatementListing, wanted: StatementDef): StatementDef | undefined {
+function findIn(
+  statements: readonly StatementDef[],
+  wanted: StatementDef,
+): StatementDef | undefined {
   return statements.find(({ kind, name }) => kind === wanted.kind && name === wanted.name);
 }
 
@@ -142,12 +144,11 @@ function readsItself(stored: StatementDef): boolean {
 }
 
 /** How the cluster's statement differs from the dump's, and what had to be assumed. */
-function* differencesOf(wanted: StatementDef, listing: StatementListing): Generator<string> {
-  if (listing.isOldServer) {
-    yield 'may have a new owner and creation time, because the server is older than 0.3.0';
-    return;
-  }
-  const found = findIn(listing, wanted);
+function* differencesOf(
+  wanted: StatementDef,
+  statements: readonly StatementDef[],
+): Generator<string> {
+  const found = findIn(statements, wanted);
   if (found === undefined) {
     yield 'is missing: it has reached its upper time bound, or its name is taken';
     return;

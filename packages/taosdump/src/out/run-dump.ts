@@ -64,12 +64,9 @@ export async function runDump(
   const run: DumpRun = { source, command, folder, manifest, progress, print };
   await runWorkers(command.threads, remaining, (unit, worker) => dumpUnit(unit, run, worker));
   progress.stop();
-  const listing = await source.listStatements();
-  const statements = listing.statements.filter(({ db }) =>
+  const statements = (await source.listStatements()).filter(({ db }) =>
     manifest.databases.some(({ name }) => name === db),
   );
-  if (listing.isOldServer)
-    print('topics and alerts are not in this dump, because the server is older than 0.3.0');
   const lostRows = await checkStates({ source, manifest, lost }, statements, print);
   const records = folder.readProgress();
   const ended = new Date().toISOString();
@@ -156,7 +153,7 @@ async function readSchemas(
 ): Promise<readonly DatabaseDef[]> {
   const databases = await readCatalog(source.catalog, scope, withSystem);
   if (scope.tables !== undefined) return databases;
-  const { statements } = await source.listStatements();
+  const statements = await source.listStatements();
   return Promise.all(databases.map((database) => withStates(source.catalog, database, statements)));
 }
 

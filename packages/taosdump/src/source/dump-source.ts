@@ -4,7 +4,7 @@ import { isStateTableName } from '@tdnode/common';
 import { clusterCatalog, type CatalogReader } from '../catalog/catalog-reader.ts';
 import { hasUnstoredRows, stateTables } from '../catalog/rollups.ts';
 import { findUnreachable, type UnreachableTables } from '../catalog/unreachable-tables.ts';
-import { listStatements, type StatementListing } from '../catalog/statements.ts';
+import { listStatements } from '../catalog/statements.ts';
 import { dumpUsers } from '../catalog/users.ts';
 import type {
   DatabaseDef,
@@ -35,7 +35,7 @@ export interface DumpSource {
   childTables(db: string, schema: TableSchemaDef, lost: UnreachableTables): AsyncIterable<Children>;
   /** The rows of a file's tables, table after table and in time order. */
   unitRows(query: UnitQuery, reading: UnitReading): AsyncIterable<TableRows>;
-  listStatements(): Promise<StatementListing>;
+  listStatements(): Promise<readonly StatementDef[]>;
   /** Omitted by a source without rollups. */
   hasUnstoredRows?(rollup: StatementDef): Promise<boolean>;
   /** Returns a message if users are left out. */

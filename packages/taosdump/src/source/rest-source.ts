@@ -30,7 +30,7 @@ export async function restSource(client: RestClient): Promise<DumpSource> {
     findUnreachable: () => Promise.resolve(new UnreachableTables()),
     childTables: (db, schema) => childTables(client, db, schema),
     unitRows: (query, reading) => unitRows(client, query, reading),
-    listStatements: () => Promise.resolve({ statements: [], isOldServer: false }),
+    listStatements: () => Promise.resolve([]),
     dumpUsers: () => Promise.resolve(undefined),
     close: () => client.close(),
   };
