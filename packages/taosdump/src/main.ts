@@ -91,16 +91,12 @@ async function work(command: Work): Promise<Outcome> {
 
 async function move(command: MoveCommand): Promise<Outcome> {
   const { connection, rest: url, restLogin } = command.dump;
-  const target = await openCluster(connection, warn);
-  try {
-    const rest = new RestClient(url, restLogin);
-    const source = await restSource(rest);
-    return await runMove({ rest, source, target }, command, { print, warn }).finally(() =>
-      source.close(),
-    );
-  } finally {
-    await target.close();
-  }
+  await using target = await openCluster(connection, warn);
+  const rest = new RestClient(url, restLogin);
+  const source = await restSource(rest);
+  return await runMove({ rest, source, target }, command, { print, warn }).finally(() =>
+    source.close(),
+  );
 }
 
 function report(differences: readonly string[]): number {

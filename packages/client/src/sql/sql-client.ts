@@ -320,6 +320,10 @@ export class SqlClient {
     await this.#transport.close();
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   #requestOf(sql: Uint8Array, settings: SqlSettings): Post {
     const { db = this.#db, timezone = this.#timezone, signal, values } = settings;
     const dialect = settings.dialect ?? this.#options.dialect;

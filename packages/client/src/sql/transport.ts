@@ -100,9 +100,11 @@ export class Transport {
 
   #watchOf(endPoint: string): SilenceWatch | undefined {
     const { silenceTimeoutMs } = this.#options;
-    if (silenceTimeoutMs !== undefined && !this.#watches.has(endPoint))
-      this.#watches.set(endPoint, new SilenceWatch(this.#connections, endPoint, silenceTimeoutMs));
-    return this.#watches.get(endPoint);
+    if (silenceTimeoutMs === undefined) return undefined;
+    return this.#watches.getOrInsertComputed(
+      endPoint,
+      () => new SilenceWatch(this.#connections, endPoint, silenceTimeoutMs),
+    );
   }
 
   #errorOf(cause: unknown, endPoint: string, signal: AbortSignal | undefined): TaosError {

@@ -153,15 +153,11 @@ export class Link {
   }
 
   async #receive(body: AsyncIterable<Buffer>, isGzip: boolean): Promise<Uint8Array> {
-    const input = new Input(this.#options.account, undefined, RESPONSE_BYTES_MAX);
-    try {
-      // Copied, because the HTTP parser goes on using its buffer.
-      for await (const chunk of body) await input.append(Buffer.from(chunk));
-      if (isGzip) await input.decompress(GZIP);
-      return await input.read();
-    } finally {
-      input.release();
-    }
+    using input = new Input(this.#options.account, undefined, RESPONSE_BYTES_MAX);
+    // Copied, because the HTTP parser goes on using its buffer.
+    for await (const chunk of body) await input.append(Buffer.from(chunk));
+    if (isGzip) await input.decompress(GZIP);
+    return await input.read();
   }
 
   #unreachable(cause: string): TaosError {

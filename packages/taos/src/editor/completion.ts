@@ -96,15 +96,13 @@ export class Completer {
 
   #cachedNames(sql: string): Promise<readonly string[]> {
     const key = `${this.#server.db ?? ''}\n${sql}`;
-    const cached = this.#names.get(key);
-    if (cached !== undefined) return cached;
-    const pending = this.#firstColumn(sql).catch((): readonly string[] => {
-      // No current database, no such table or no server: offer nothing rather than print an error.
-      this.#names.delete(key);
-      return [];
-    });
-    this.#names.set(key, pending);
-    return pending;
+    return this.#names.getOrInsertComputed(key, () =>
+      this.#firstColumn(sql).catch((): readonly string[] => {
+        // No current database, no such table or no server: offer nothing rather than print an error.
+        this.#names.delete(key);
+        return [];
+      }),
+    );
   }
 
   async #firstColumn(sql: string): Promise<readonly string[]> {

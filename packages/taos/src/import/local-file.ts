@@ -30,17 +30,13 @@ export async function localFile(path: string): Promise<FileBytes> {
 
 async function readRange(path: string, from: number, to: number): Promise<ArrayBuffer> {
   const bytes = new Uint8Array(Math.max(0, to - from));
-  const file = await open(path);
-  try {
-    for (let done = 0; done < bytes.length;) {
-      const { bytesRead } = await file.read(bytes, done, bytes.length - done, from + done);
-      if (bytesRead === 0) throw new ImportError('the file was shortened while it was read');
-      done += bytesRead;
-    }
-    return bytes.buffer;
-  } finally {
-    await file.close();
+  await using file = await open(path);
+  for (let done = 0; done < bytes.length;) {
+    const { bytesRead } = await file.read(bytes, done, bytes.length - done, from + done);
+    if (bytesRead === 0) throw new ImportError('the file was shortened while it was read');
+    done += bytesRead;
   }
+  return bytes.buffer;
 }
 
 /** Decompresses with back-pressure, so that a large file is not read far ahead of the import. */

@@ -34,7 +34,7 @@ const LONG_INTEGER = /^-?\d{16,}$/u;
 
 /** Throws TaosError if the server refuses or ends the subscription, or if no dnode responds. */
 export async function* feedMessages(feed: FeedRequest): AsyncGenerator<Delivery> {
-  const client = new SqlClient({
+  await using client = new SqlClient({
     ...RETRY_EVERYTHING,
     endPoint: feed.endPoints.map(restAddress).map(({ host, port }) => `${host}:${port}`),
     user: feed.connection.user,
@@ -49,11 +49,7 @@ export async function* feedMessages(feed: FeedRequest): AsyncGenerator<Delivery>
     retryTimeoutMs: START_TIMEOUT_MS,
     signal: feed.signal,
   });
-  try {
-    for await (const message of messages) yield { token: message.token, rows: rowsOf(message) };
-  } finally {
-    await client.close();
-  }
+  for await (const message of messages) yield { token: message.token, rows: rowsOf(message) };
 }
 
 function parseExactly(line: string): unknown {
