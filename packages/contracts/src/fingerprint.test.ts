@@ -2,23 +2,45 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { allCalls, describeLevel } from './fingerprint.ts';
-import { Level } from './levels.ts';
+import { allCalls, describeCall, describeSent, describeStored } from './fingerprint.ts';
+import { BUILD_LEVEL, Level, OLDEST_LEVEL } from './levels.ts';
+import { status } from './services/status.ts';
 
-/** If the entry of a released level fails, give the addition a later level instead of editing the entry. */
-const FINGERPRINTS: Record<(typeof Level)[keyof typeof Level], string> = {
-  35: 'a72fca4a3b555904', // released in 0.2.0
-  36: '4bb417e69e8e6eda', // released in 0.3.0
-  37: 'cb8efaea3cbd20db', // released in 0.4.0
-  38: 'bf7ff5b27774f290', // released in 0.5.0
-  39: 'e8a2af0e46cbc258', // released in 0.6.0
-  40: '94a0de5635f7928a', // released in 0.7.0
-  41: '87bbb3a786e5ef95',
+// If the entry of a released level fails, give the addition a later level instead of editing the entry.
+const STORED = {
+  35: '1d724542e89bba6a', // released in 0.2.0
+  36: '7e0716e50b4975ea', // released in 0.3.0
+  37: '21f9688d11b29a0e', // released in 0.4.0
+  38: '2fd6987f5fa201ad', // released in 0.5.0
+  39: 'e6640df6e5c8b1e4', // released in 0.6.0
+  40: '90045baddf7cd67d', // released in 0.7.0
+  41: '3a4c817d403d0dcd',
+};
+const SENT = {
+  40: 'c0eb9bc366f347d9', // released in 0.7.0
+  41: '9529a228265b12a0',
 };
 
-test.each([...new Set(Object.values(Level))])('level %i is unchanged', (level) => {
-  const fingerprint = createHash('sha256').update(describeLevel(level).join('\n')).digest('hex');
-  expect(fingerprint.slice(0, 16)).toBe(FINGERPRINTS[level]);
+function fingerprintOf(lines: readonly string[]): string {
+  return createHash('sha256').update(lines.join('\n')).digest('hex').slice(0, 16);
+}
+
+const levelsFrom = (first: number): number[] =>
+  Array.from({ length: BUILD_LEVEL - first + 1 }, (_, i) => first + i);
+
+test.each(levelsFrom(Level.base))('what is stored at level %i is unchanged', (level) => {
+  expect(fingerprintOf(describeStored(level))).toBe(STORED[level]);
+});
+
+test.each(levelsFrom(OLDEST_LEVEL))('what is sent at level %i is unchanged', (level) => {
+  expect(fingerprintOf(describeSent(level))).toBe(SENT[level]);
+});
+
+test('a report keeps its older layouts, in which a dnode of 0.7.0 joins and an older one is refused', () => {
+  const layouts = levelsFrom(Level.base).slice(0, OLDEST_LEVEL - Level.base);
+  expect(fingerprintOf(layouts.map((level) => describeCall(status, level)))).toBe(
+    '70d9f149ffad5063',
+  );
 });
 
 test('the manual lists every feature with its level', () => {

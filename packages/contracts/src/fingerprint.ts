@@ -2,11 +2,11 @@
  * Describes everything that dnodes store for each other or send each other as text, so that a test
  * detects any change to a released level.
  */
+import type { Shape } from '@tdnode/codec';
 import type { AnyCall } from './call.ts';
 import { change } from './changes.ts';
 import { failureShape } from './failure.ts';
 import { sdbRecord } from './records/record.ts';
-import { callsWithFallback, untypedCalls } from './release-0.2/fallbacks.ts';
 import { isStream } from './service.ts';
 import { cacheCalls, catalogCalls } from './services/catalog.ts';
 import { commandCalls } from './services/dnode-commands.ts';
@@ -30,14 +30,13 @@ export const allCalls: readonly AnyCall[] = [
   feedCalls,
   imageCalls,
   vnodeCalls,
-  untypedCalls,
   joining,
   { status, vnodeWrite },
 ].flatMap((calls) => Object.values<AnyCall>(calls));
 
-const otherShapes = {
-  sdbRecord,
-  change,
+const storedShapes = { sdbRecord, change };
+
+const sentShapes = {
   failureShape,
   sqlRequest,
   sqlHead,
@@ -45,19 +44,31 @@ const otherShapes = {
   sqlWelcome,
   rowWrite,
   rowsWritten,
+  sharedQuery,
 };
 
-/** One line for each call or shape that exists at a level, sorted. */
-export function describeLevel(level: number): string[] {
-  const calls = allCalls
-    .filter((call) => call.since <= level || callsWithFallback.has(call))
-    .map((call) => {
-      const response = isStream(call)
-        ? `stream(${call.frames.map((frame) => frame.describe(level)).join()})`
-        : call.response.describe(level);
-      return `${call.name}/${call.since} ${call.cluster}: ${call.request.describe(level)} -> ${response}`;
-    });
-  const shapes = Object.entries(otherShapes).map(([key, one]) => `${key}: ${one.describe(level)}`);
-  if (level >= 39) shapes.push(`sharedQuery: ${sharedQuery.describe(level)}`);
-  return [...calls, ...shapes].sort();
+/** One line for each shape that is stored at a level. Every level is read for ever. */
+export function describeStored(level: number): string[] {
+  return describeShapes(storedShapes, level);
+}
+
+/** One line for each call or shape that is sent at a level, sorted. */
+export function describeSent(level: number): string[] {
+  const calls = allCalls.filter(({ since }) => since <= level);
+  const lines = calls.map((call) => describeCall(call, level));
+  return [...lines, ...describeShapes(sentShapes, level)].sort();
+}
+
+export function describeCall(call: AnyCall, level: number): string {
+  const response = isStream(call)
+    ? `stream(${call.frames.map((frame) => frame.describe(level)).join()})`
+    : call.response.describe(level);
+  return `${call.name}/${call.since} ${call.cluster}: ${call.request.describe(level)} -> ${response}`;
+}
+
+function describeShapes(
+  shapes: Record<string, Pick<Shape<unknown>, 'describe'>>,
+  level: number,
+): string[] {
+  return Object.entries(shapes).map(([key, shape]) => `${key}: ${shape.describe(level)}`);
 }

@@ -32,7 +32,6 @@ export type {
 } from './records/undo.ts';
 export type * from './records/users.ts';
 export type * from './records/vgroups.ts';
-export { serveFallbacks, withFallbacks } from './release-0.2/fallbacks.ts';
 export { RecordType, unknownRecord } from './record-type.ts';
 export * from './service.ts';
 export * from './services/catalog.ts';

@@ -328,6 +328,8 @@ export const Level = {
   wideStates: 41,
   /** A query can start a watch on a vnode's tables, or rely on one. */
   tableWatches: 41,
+  /** Stored statements, sources and grants have been migrated, and no leader stores older forms. */
+  migratedForms: 41,
 } as const;
 
 /**
@@ -350,13 +352,13 @@ export function versionWithLevel(version: string, maxLevel = BUILD_LEVEL): strin
   return `${version}+${Math.min(BUILD_LEVEL, maxLevel)}`;
 }
 
-/**
- * Returns the level in a reported version. Every release that speaks this protocol supports the
- * base level, even if it is configured to report 34.
- */
+/** Returns the level in a reported version. That of a release before 0.8.0 has none in a greeting. */
 export function levelOfVersion(reported: string): number {
-  return Math.max(Level.base, Number(/\+(\d+)$/.exec(reported)?.[1] ?? 0));
+  return Number(/\+(\d+)$/.exec(reported)?.[1] ?? 0);
 }
+
+/** What an operator can do with a cluster below `OLDEST_LEVEL`. */
+export const WAYS_TO_UPGRADE = `either upgrade to ${OLDEST_RELEASE} first, until the metric tdnode_feature_level is ${OLDEST_LEVEL}, or stop all dnodes and then start them with this release`;
 
 /** Reads the cluster's level from the byte in which a dnode publishes it to all its threads. */
 export function sharedLevel(buffer: SharedArrayBuffer): () => number {

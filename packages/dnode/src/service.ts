@@ -124,8 +124,8 @@ export interface DnodeOptions extends Pick<StartContext, 'isFqdnLocal' | 'isNewC
   /** Likewise for sources and pipes. */
   readonly transferRuns?: ReadonlyMap<number, TransferProgress>;
   /**
-   * Called when this dnode was dropped from its cluster. The process must exit and not be
-   * restarted.
+   * Called when this dnode was dropped from its cluster, or is too new for it. The process must exit
+   * and not be restarted.
    */
   readonly onDropped?: (message: string) => void;
   /**
@@ -295,8 +295,7 @@ export class Dnode {
     this.#mnodes = new MnodeRouter({
       remote: this.#remoteMnode(),
       clock,
-      cachesOf: (dnodeId) => clientOf(cacheCalls, this.#rpc.calls, () => map.endPointOf(dnodeId)),
-      featureLevel: this.features.current,
+      cachesOf: (dnodeId) => clientOf(cacheCalls, this.#rpc.client, () => map.endPointOf(dnodeId)),
       notReady: () => this.#membership.notReady(),
       claim: () => this.#foreign.claim,
       areWritesInOrder: () => this.#vnodes.areWritesInOrder,
@@ -627,9 +626,10 @@ export class Dnode {
         onOnlineChange: (isOnline) =>
           void Atomics.store(this.#clusterState, ClusterStateCell.isOnline, isOnline ? 1 : 0),
         onConfirmed: () => void Atomics.add(this.#clusterState, ClusterStateCell.confirmations, 1),
-        onFeatureLevel: (level) => features.raise(level),
+        features,
         onMnode: (replicaId) => this.#host.applyAssignment(replicaId),
         onDropped: (message) => this.#onDropped(message),
+        onTooNew: (message) => this.#options.onDropped?.(message),
       },
       identity,
     );
@@ -655,6 +655,7 @@ export class Dnode {
       mnode: this.#host,
       map: this.#map,
       rpc: this.#rpc,
+      features: this.features,
       route,
       files,
       clock,
@@ -696,7 +697,7 @@ export class Dnode {
       connectionTo: (dnodeId) => this.#replication.connectionTo(dnodeId),
       map,
       remote: (dnodeId) => {
-        const vnodes = remoteVnodes(this.#rpc.calls, () => map.endPointOf(dnodeId));
+        const vnodes = remoteVnodes(this.#rpc.client, () => map.endPointOf(dnodeId));
         return this.transports.counted(vnodes, 'rpc', 'no_connection');
       },
       clock,
@@ -719,7 +720,7 @@ export class Dnode {
   /** Options for finding the mnode leader. */
   #leaderFinderOptions(): LeaderFinderOptions {
     return {
-      client: this.#rpc.calls,
+      client: this.#rpc.client,
       mnodes: () => this.#membership.candidates(),
       mayAnswer: (endPoint) => {
         const dnodeId = this.#map.idOf(endPoint);
@@ -781,7 +782,7 @@ export class Dnode {
     return (dnodeId) =>
       dnodeId === self
         ? own
-        : clientOf(calls, this.#rpc.calls, () => this.#map.endPointOf(dnodeId));
+        : clientOf(calls, this.#rpc.client, () => this.#map.endPointOf(dnodeId));
   }
 
   /**

@@ -1,5 +1,4 @@
 /** A condition on tags reaches only the vgroups that can match, and never misses one. */
-import { Level } from '@tdnode/contracts';
 import { startCluster, type ClusterOptions, type LocalDnode } from '@tdnode/testcluster';
 import { sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -153,15 +152,6 @@ test('check database finds the values of every type in the sets, however a table
   await until(async () => Number((await sql(first, states))[0]?.[0]) > 0);
   const statuses = (await sql(first, 'check database d')).map(([, , status]) => status);
   expect(statuses).toEqual(['ok', 'ok', 'ok']);
-});
-
-test('an upgrade learns the values of existing tables', async () => {
-  const { first } = await clusterWith({ level: Level.tagHistories - 1 });
-  expect(await vgroupsAsked(first, "serial = 's1'")).toBe(3);
-  await first.stop();
-  first.change({ maxFeatureLevel: Level.tagHistories });
-  await first.start();
-  await untilExact(first);
 });
 
 test('values in several pages are all found', async () => {

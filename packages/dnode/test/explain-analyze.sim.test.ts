@@ -1,7 +1,7 @@
 /** `explain analyze` in a cluster: the rows and spills of each operator, and the totals. */
 import { POSTGRES_DIALECT } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
 import { Coordinator } from '@tdnode/coordinator';
+import { withoutPushDown } from '@tdnode/query';
 import { allRowsOf, startCluster, type LocalDnode } from '@tdnode/testcluster';
 import { sql } from '@tdnode/testkit';
 import { expect, test, vi } from 'vitest';
@@ -80,8 +80,9 @@ test('a union counts the rows of its branches', async () => {
 test('a sort that moves to a merge thread counts its rows once, and shows its spill', async () => {
   const dnode = await dnodeWith(50_000);
   const onThread = vi.spyOn(dnode.core.coordinatorOptions.merges, 'run');
-  const options = { ...SMALL_BUDGET, featureLevel: () => Level.planParts - 1 };
-  const lines = await analyze(dnode, 'select ts, v from m order by v', options);
+  const lines = await withoutPushDown(() =>
+    analyze(dnode, 'select ts, v from m order by v', SMALL_BUDGET),
+  );
   expect(onThread).toHaveBeenCalledOnce();
   expect(below(lines, 'Sort')).toMatch(/^returned 200000 rows; \d+ bytes spilled; /);
   expect(below(lines, 'Gather')).toMatch(/^returned 200000 rows; waited /);
@@ -92,12 +93,4 @@ test('the operators of a part show the sums over its vgroups', async () => {
   expect(below(lines, 'Partial aggregate')).toMatch(/^returned 2 rows; /);
   expect(below(lines, 'Window')).toMatch(/^returned 200000 rows; \d+ bytes spilled; /);
   expect(lines.filter((line) => line.startsWith('returned 100000 rows'))).toHaveLength(2);
-});
-
-test('a cluster with older dnodes is not asked to measure parts', async () => {
-  const options = { featureLevel: () => Level.measuredParts - 1 };
-  const lines = await analyze(await dnodeWith(10), RANKS_BY_TABLE, options);
-  expect(below(lines, 'Gather')).toMatch(/^returned 1 rows; /);
-  expect(below(lines, 'Window')).toMatch(/^vgroup /);
-  expect(below(lines, 'vgroup')).toMatch(/^read 2 tables/);
 });

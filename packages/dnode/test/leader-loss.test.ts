@@ -1,5 +1,5 @@
 /** What a new mnode leader waits for before it answers, once the last leader's host has died. */
-import { BUILD_LEVEL, Level, READ_LEASE_MS } from '@tdnode/contracts';
+import { READ_LEASE_MS } from '@tdnode/contracts';
 import { startCluster, type LocalCluster, type LocalDnode } from '@tdnode/testcluster';
 import { sql, until } from '@tdnode/testkit';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -26,11 +26,8 @@ async function settledLeader(cluster: LocalCluster): Promise<LocalDnode> {
 }
 
 /** Returns whether the successor assumes that the leader's dnode has a read lease. */
-async function isLeaseAssumed(
-  level: number,
-  end: (leader: LocalDnode) => Promise<void>,
-): Promise<boolean> {
-  const cluster = await startCluster({ dnodes: 3, level, settings: { numOfMnodes: 3 } });
+async function isLeaseAssumed(end: (leader: LocalDnode) => Promise<void>): Promise<boolean> {
+  const cluster = await startCluster({ dnodes: 3, settings: { numOfMnodes: 3 } });
   for (;;) {
     const old = await settledLeader(cluster);
     const { dnodeId } = old.core.dnode;
@@ -50,13 +47,9 @@ async function isLeaseAssumed(
 }
 
 test("nothing waits for the read lease of a dead leader's host", async () => {
-  expect(await isLeaseAssumed(BUILD_LEVEL, (leader) => leader.kill())).toBe(false);
-});
-
-test('it is waited for while that leader may be of an earlier release', async () => {
-  expect(await isLeaseAssumed(Level.leaderLeases - 1, (leader) => leader.kill())).toBe(true);
+  expect(await isLeaseAssumed((leader) => leader.kill())).toBe(false);
 });
 
 test('it is recalled after a handover, which does not wait for pledges', async () => {
-  expect(await isLeaseAssumed(BUILD_LEVEL, (leader) => mnodeOf(leader)!.handOver())).toBe(true);
+  expect(await isLeaseAssumed((leader) => mnodeOf(leader)!.handOver())).toBe(true);
 });

@@ -1,6 +1,6 @@
 /** Operators that run on the dnodes of their rows give the coordinator's results, and send little. */
-import { Level } from '@tdnode/contracts';
 import { Coordinator } from '@tdnode/coordinator';
+import { withoutPushDown } from '@tdnode/query';
 import { allRowsOf, startCluster, type LocalDnode } from '@tdnode/testcluster';
 import { sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -52,8 +52,8 @@ function coordinatorOf({ core }: LocalDnode, options = {}): Coordinator {
   return new Coordinator({ ...core.coordinatorOptions, queryMemoryBytes: 32 << 20, ...options });
 }
 
-const withoutParts = (dnode: LocalDnode) =>
-  coordinatorOf(dnode, { featureLevel: () => Level.planParts - 1 });
+const centralOutcomeOf = (dnode: LocalDnode, text: string) =>
+  withoutPushDown(() => outcomeOf(coordinatorOf(dnode), text));
 
 async function bytesSent(coordinator: Coordinator, text: string): Promise<number> {
   const lines = await outcomeOf(coordinator, `explain analyze ${text}`);
@@ -69,9 +69,7 @@ test('the bytes between three dnodes follow the result, and not the rows', async
   await insertRows(first, 200, 2000);
   for (const [i, text] of QUERIES.entries()) {
     expect(await bytesSent(coordinator, text), text).toBe(before[i]);
-    expect(await outcomeOf(coordinator, text), text).toEqual(
-      await outcomeOf(withoutParts(first), text),
-    );
+    expect(await outcomeOf(coordinator, text), text).toEqual(await centralOutcomeOf(first, text));
   }
   expect(Math.max(...before)).toBeLessThan(2000);
 });
@@ -83,7 +81,7 @@ test('a tag that no longer tells tables apart is noticed by the next select', as
     const coordinator = coordinatorOf(first);
     results.add(String(await outcomeOf(coordinator, jumpsBy('dev'))));
     await sql(first, `alter table d.t${dev} set tag dev = 0`);
-    const expected = await outcomeOf(withoutParts(first), jumpsBy('dev'));
+    const expected = await centralOutcomeOf(first, jumpsBy('dev'));
     expect(results).not.toContain(String(expected));
     for (let run = 0; run < 2; run++)
       expect(await outcomeOf(coordinator, jumpsBy('dev'))).toEqual(expected);
@@ -103,7 +101,7 @@ test('a repeated select runs whole while it is small, and in parts once it has g
   const run = async () => {
     kinds.clear();
     const text = jumpsBy('tbname');
-    expect(await outcomeOf(coordinator, text)).toEqual(await outcomeOf(withoutParts(first), text));
+    expect(await outcomeOf(coordinator, text)).toEqual(await centralOutcomeOf(first, text));
     return [...kinds].join();
   };
   expect([await run(), await run()]).toEqual(['part', 'rows']);
@@ -151,7 +149,9 @@ test('another replica continues a part whose host is lost', async () => {
   const { first, dnodes } = await clusterWith(3, 12_000, 3);
   const run = (coordinator: Coordinator) =>
     coordinator.execute(Buffer.from(stepsBy('tbname')), CONTEXT);
-  const expected = await allRowsOf((await run(withoutParts(first))).batches);
+  const expected = await withoutPushDown(async () =>
+    allRowsOf((await run(coordinatorOf(first))).batches),
+  );
   const rows = [];
   for await (const batch of (await run(first.core.coordinator)).batches) {
     if (rows.length === 0) await dnodes[2].kill();

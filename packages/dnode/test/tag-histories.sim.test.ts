@@ -1,5 +1,5 @@
 /** A select by tag finds its table, whatever has happened to the vnode's history. */
-import { Level, encodeChanges } from '@tdnode/contracts';
+import { encodeChanges } from '@tdnode/contracts';
 import { copyFiles, putVnodeBack, startCluster } from '@tdnode/testcluster';
 import { endPoint, objectsOf, sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -33,23 +33,11 @@ async function writeTag({ core }, value, proof) {
   await core.coordinatorOptions.vnodes.write(vgId, 'change', encodeChanges([change, ...proof]));
 }
 
-test('a value that the sets of an earlier level lack is found, before and after the upgrade', async () => {
-  const { first } = await startCluster({ level: Level.tagHistories - 1, settings: SETTINGS });
-  await createTables(first);
-  await writeTag(first, 1000, []);
-  expect(await tablesWith(first, 1000)).toEqual(['t0']);
-  await first.stop();
-  first.change({ maxFeatureLevel: Level.tagHistories });
-  await first.startServing();
-  await untilAllKnown(first);
-  expect(await tablesWith(first, 1000)).toEqual(['t0']);
-});
-
 test('a vnode whose vgroup has a set refuses a value that was not announced', async () => {
   const { first } = await startCluster({ settings: SETTINGS });
   await createTables(first);
   await expect(writeTag(first, 1000, [])).rejects.toMatchObject({
-    detail: expect.stringContaining('has not learned that yet'),
+    detail: expect.stringContaining('was not announced'),
   });
   // The guard outlasts a split, in both parts, and a restart.
   await sql(first, 'split vgroup 2');

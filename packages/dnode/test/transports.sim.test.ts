@@ -1,5 +1,4 @@
 /** The ways in which writes and fragments reach their vnodes, as the metrics count them. */
-import { BUILD_LEVEL, Level } from '@tdnode/contracts';
 import { startCluster, type LocalDnode } from '@tdnode/testcluster';
 import { sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -12,10 +11,9 @@ const SELECT = 'select count(*), sum(v) from d.s';
 const RESULT = [[TABLES, (TABLES * (TABLES - 1)) / 2]];
 
 /** Each of three dnodes has four vgroups. */
-async function start(level: number, replica = 1) {
+async function start(replica = 1) {
   const cluster = await startCluster({
     dnodes: 3,
-    level,
     settings: { maxVgroupsPerDb: 12 },
   });
   const { first } = cluster;
@@ -48,16 +46,13 @@ async function countsOf(dnode: LocalDnode, work: () => Promise<unknown>): Promis
   return Object.fromEntries(added.filter(([, count]) => count > 0));
 }
 
-test.each([
-  [BUILD_LEVEL, 2],
-  [Level.sharedFragments - 1, 8],
-])('at level %i, a query of eight remote vgroups takes %i frames', async (level, frames) => {
-  const { first } = await start(level);
+test('a query of eight remote vgroups takes two frames', async () => {
+  const { first } = await start();
   expect(await countsOf(first, () => sql(first, INSERT))).toEqual({
     'write local': 4,
     'write forwarded': 8,
   });
-  const expected = { 'query local': 4, 'query forwarded': 8, frames };
+  const expected = { 'query local': 4, 'query forwarded': 8, frames: 2 };
   // The later runs use the cached plan.
   for (let run = 0; run < 4; run++) {
     const select = async () => expect(await sql(first, SELECT)).toEqual(RESULT);
@@ -71,7 +66,7 @@ test.each([
 });
 
 test("a worker's requests count once, through the main thread or over its own connections", async () => {
-  const { first, dnodes } = await start(BUILD_LEVEL);
+  const { first, dnodes } = await start();
   const worker = startWorker(first);
   const insert = () => countsOf(first, () => worker.run(INSERT));
   expect(await insert()).toEqual({
@@ -89,7 +84,7 @@ test("a worker's requests count once, through the main thread or over its own co
 });
 
 test('only the vgroup with a large result continues by RPC', async () => {
-  const { first } = await start(BUILD_LEVEL);
+  const { first } = await start();
   const rows = Array.from({ length: 9000 }, (_, i) => `(${1_600_000_000_001 + i},1)`).join('');
   for (const table of tables) {
     const counts = await countsOf(first, () => sql(first, `select * from d.t${table}`));
@@ -109,7 +104,7 @@ test('only the vgroup with a large result continues by RPC', async () => {
 });
 
 test('the vgroups whose leader has left are retried on other replicas', async () => {
-  const { first, dnodes } = await start(BUILD_LEVEL, 3);
+  const { first, dnodes } = await start(3);
   expect(await sql(first, SELECT)).toEqual(RESULT);
   await dnodes[2]!.stop();
   expect(await sql(first, SELECT)).toEqual(RESULT);

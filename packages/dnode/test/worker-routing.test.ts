@@ -1,5 +1,4 @@
 /** An HTTP worker finds leaders and retries by itself, with the view that its dnode gives it. */
-import { BUILD_LEVEL, Level } from '@tdnode/contracts';
 import { startCluster, type LocalCluster, type LocalDnode } from '@tdnode/testcluster';
 import { sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -7,8 +6,8 @@ import { startWorker, type LocalWorker } from './local-worker.ts';
 
 const START_MS = 1_600_000_000_000;
 
-async function clusterWith(options: string, level = BUILD_LEVEL): Promise<LocalCluster> {
-  const cluster = await startCluster({ dnodes: 3, level, settings: { numOfMnodes: 3 } });
+async function clusterWith(options: string): Promise<LocalCluster> {
+  const cluster = await startCluster({ dnodes: 3, settings: { numOfMnodes: 3 } });
   await sql(cluster.first, `create database d keep 36500 ${options}`);
   await sql(cluster.first, 'create table d.t (ts timestamp, v int)');
   return cluster;
@@ -95,10 +94,4 @@ test('it connects again after a cut', async () => {
   cluster.heal(holder, other);
   await until(isReachable);
   await until(async () => !(await isNextRelayed()));
-});
-
-test('below the feature level, it dials no other worker', async () => {
-  const [holder, other] = await byRole(await clusterWith('replica 1', Level.threadLinks - 1));
-  const [, near] = [startWorker(holder), startWorker(other)];
-  for (let row = 0; row < 20; row++) expect(await isRelayed(near, row)).toBe(true);
 });

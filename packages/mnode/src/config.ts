@@ -1,7 +1,7 @@
 /** The parameters that the mnode needs. Cluster settings change while it runs, so keep no copies. */
 import type { ObjectStore } from '@tdnode/backup-store';
 import { defaultDbOptions, type DbOptions, type RemoteParameter } from '@tdnode/common';
-import type { BackupParameters, ClusterParameters, FeedKeep } from '@tdnode/contracts';
+import type { ClusterParameters, FeedKeep } from '@tdnode/contracts';
 import type { PlacementConfig } from './allocate/placement.ts';
 import { defaultParameters } from './cluster/parameters.ts';
 
@@ -47,8 +47,6 @@ export interface BackupConfig {
   readonly intervalMs: number;
   readonly keepMs: number;
   readonly walIntervalMs: number;
-  /** What this mnode sends to all dnodes while it is the leader. */
-  readonly parameters: BackupParameters;
 }
 
 /** For an mnode without a taos.cfg. Its databases have the replicas that their statements name. */
@@ -76,14 +74,6 @@ export const defaultMnodeConfig: MnodeConfig = {
     intervalMs: 0,
     keepMs: 0,
     walIntervalMs: 0,
-    parameters: {
-      backupWal: 0,
-      backupWalInterval: 10,
-      backupWalMaxSize: 1024,
-      backupInterval: 0,
-      backupKeep: 0,
-      dropGrace: 0,
-    },
   },
   version: '2.1.2.0',
 };

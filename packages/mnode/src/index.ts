@@ -114,3 +114,4 @@ export { conditionOfGrant } from './rights/grant-conditions.ts';
 export { coversSameRows, objectNamed, objectOfGrant } from './sdb/table-grants.ts';
 export type { SdbState } from './sdb/state.ts';
 export { provesDefaultPassword } from './auth/scram-logins.ts';
+export { withMigration } from './migrations/returned-state.ts';

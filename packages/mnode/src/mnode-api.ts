@@ -95,8 +95,6 @@ export interface MnodeOptions {
 /** The metadata service, plus the calls with which its dnode drives it. */
 export interface Mnode extends MnodeService {
   readonly clusterId: string;
-  /** The cluster's feature level, as this replica has stored it. */
-  readonly featureLevel: number;
   /**
    * Returns the dnodes of a vgroup's replicas, the likely leader first, or undefined for an unknown
    * vgroup.

@@ -25,7 +25,6 @@ import {
   OLDEST_LEVEL,
   directoryCalls,
   feedCalls,
-  lookUpInTwoCalls,
   routed,
   type AdminResult,
   type CatalogChange,
@@ -239,10 +238,6 @@ class LocalMnode implements Mnode {
     this.#series = new SeriesRounds(this.#context);
   }
 
-  get featureLevel(): number {
-    return levelInForce(this.#context.sdb.state);
-  }
-
   get clusterId(): string {
     return this.#context.sdb.state.clusterId;
   }
@@ -341,15 +336,19 @@ class LocalMnode implements Mnode {
   }
 
   /**
-   * Starts a leadership term: discards the reports of earlier terms and delivers the changes that
+   * Starts a leadership term: discards the reports of earlier terms, migrates older state, and delivers the changes that
    * vnodes may lack.
    */
   async #lead(): Promise<void> {
     const { sdb, dnode, cluster } = this.#context;
-    const skipped = idsToSkip(sdb.state, sdb.epoch);
-    if (skipped !== undefined) await sdb.propose([{ kind: 'skipIds', ids: skipped }]);
     cluster.begin();
     if (sdb.state.clusterId === '') await this.#createCluster();
+    const skipped = idsToSkip(sdb.state, sdb.epoch);
+    // Both are applied before this leader can get its first request.
+    await Promise.all([
+      cluster.levelGate.migrated(),
+      sdb.propose(skipped === undefined ? [] : [{ kind: 'skipIds', ids: skipped }]),
+    ]);
     const known = sdb.state.dnodes.get(dnode.id);
     if (known !== undefined && known.endPoint !== dnode.endPoint)
       await sdb.propose([{ kind: 'putDnode', dnode: { ...known, endPoint: dnode.endPoint } }]);
@@ -530,8 +529,10 @@ class LocalMnode implements Mnode {
     // Read first, so that `database` waits until they are committed.
     const all = sdb.state.dbs.get(db)?.views;
     const views = all?.size ? names.flatMap((name) => all.get(name) ?? []) : [];
-    const found = await lookUpInTwoCalls(this, db, names);
-    return found && views.length > 0 ? { ...found, views: [...new Set(views)] } : found;
+    const database = await this.database(db);
+    if (database === undefined) return undefined;
+    const found = { database, tables: await this.tables(db, names) };
+    return views.length > 0 ? { ...found, views: [...new Set(views)] } : found;
   }
 
   peekTable(db: string, name: string): TableMeta | undefined {
@@ -684,8 +685,8 @@ class LocalMnode implements Mnode {
   }
 
   async tick(): Promise<void> {
-    if (!this.isLeader) return;
     const { cluster, dnode, clock } = this.#context;
+    if (!this.isLeader || !cluster.levelGate.isMigrated) return;
     if (this.#replication !== undefined)
       cluster.liveness.putVnode(dnode.id, MNODE_VGID, this.report());
     await cluster.tick();

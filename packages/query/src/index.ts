@@ -16,6 +16,11 @@ export { TABLE_NAME } from './scan.ts';
 export { spellingsOf } from './dialect/dialect-2-conditions.ts';
 export { mergesTablesIn } from './dialect/dialects.ts';
 export { isMixedSeriesRefusal } from './dialect/dialect-2.ts';
+export {
+  hasCutPivotNames,
+  withCurrentPivotNames,
+  type StoredCatalog,
+} from './migrate/pivot-columns.ts';
 export { PlanCache } from './plan/plan-cache.ts';
 export { describeInSteps, planInSteps, planSelect } from './plan/plan-select.ts';
 export { findMixingCall, mixedSeriesError, mixedSeriesWarning } from './plan/series-checks.ts';

@@ -17,6 +17,7 @@ export { VerifiedCredentials } from './auth/verified-credentials.ts';
 export { Connections } from './client/connections.ts';
 export { networkFailure, type TlsAdvice } from './client/network-failure.ts';
 export { framesOf } from './client/remote-stream.ts';
+export { LEVEL_HEADER } from './wire/version.ts';
 export { RpcClient } from './client/rpc-client.ts';
 export { MAX_STREAM_FRAME_BYTES } from './limits/limits.ts';
 export { openFilesMax, socketsWithin } from './limits/open-files.ts';

@@ -106,9 +106,11 @@ export {
   parseStored,
   queryOfStored,
   type StoredKind,
+  type StoredText,
 } from './stored/parse-stored.ts';
 export * from './stored/stream-results.ts';
 export { renameStored } from './stored/rename-stored.ts';
+export { replaceSpans } from './stored/replace-spans.ts';
 export type { Parameter } from './postgres/parameter.ts';
 export { inferFromCast, withValues } from './postgres/bound-value.ts';
 export { OPEN_TYPE, ParameterTypes } from './postgres/parameter-types.ts';

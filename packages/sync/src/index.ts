@@ -39,6 +39,7 @@ export type {
   Supply,
 } from './driver/state-machine.ts';
 export { Bandwidth } from './snapshot/bandwidth.ts';
+export type { MetPeer, PeerLevels } from './transport/peer-levels.ts';
 export { Transport } from './transport/transport.ts';
 export type { PeerAddress } from './transport/peer.ts';
 export type { SendLane } from './transport/send-queue.ts';

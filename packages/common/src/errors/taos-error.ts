@@ -66,6 +66,8 @@ export class TaosError extends BoundedError {
  * stack is lost here, so a bug is reported.
  */
 export function errorMessageOf(error: unknown): string {
+  // `using` wraps a failure if the close fails too.
+  if (error instanceof Error && 'suppressed' in error) return errorMessageOf(error.suppressed);
   reportIfBug(error);
   return error instanceof TaosError ? (error.detail ?? error.message) : cutText(String(error));
 }

@@ -28,6 +28,8 @@ const ORDINARY: ReadonlySet<unknown> = new Set(['ENOENT', 'EEXIST', 'ENOTSUP', '
 /** Returns the name of a system error, such as `EDQUOT`, and undefined for any other value. */
 export function systemCodeOf(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;
+  // `using` throws this if the close fails too. The first failure is the cause.
+  if (error instanceof SuppressedError) return systemCodeOf(error.suppressed);
   const { code, errno, syscall } = error as NodeJS.ErrnoException;
   if (typeof code !== 'string') return undefined;
   // TDnode's own errors, such as `NoRoomError`, have a system error's name but no call.

@@ -117,13 +117,3 @@ export interface MnodeService {
    */
   onChange(listener: (change: CatalogChange) => void): () => void;
 }
-
-/** `MnodeService.lookUp` without views, which an older feature level does not have. */
-export async function lookUpInTwoCalls(
-  mnode: Pick<MnodeService, 'database' | 'tables'>,
-  db: string,
-  names: readonly string[],
-): Promise<LookedUp | undefined> {
-  const database = await mnode.database(db);
-  return database && { database, tables: await mnode.tables(db, names) };
-}

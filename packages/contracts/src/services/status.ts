@@ -67,7 +67,6 @@ const backupParameters = struct({
   backupKeep: f64,
   dropGrace: f64,
 });
-export type BackupParameters = TypeOf<typeof backupParameters>;
 
 /** How busy a host is, in percent. `disk` is 100 when less than `minimalDataDirGB` is free. */
 const load = struct({ cpu: f64, memory: f64, disk: f64, bandwidth: f64 });
@@ -156,6 +155,7 @@ const response = union({
      * reported.
      */
     streams: optional(streamDefinitions),
+    /** Never sent. It keeps its place in the layout. */
     backup: advisory(36, backupParameters),
     /** Like `streams`, for sources and pipes. */
     transfers: advisory(36, assignedTransfers),
@@ -173,7 +173,7 @@ const response = union({
   /** No `create dnode` has named this endpoint. It serves nothing, and keeps reporting. */
   unknown: variant(1, { detail: message }),
   /**
-   * Its parameters, version or ids do not match the cluster's. It stays offline, logs why, and
+   * Its version or ids do not match the cluster's. It stays offline, logs why, and
    * keeps reporting.
    */
   refused: variant(2, { reason: message, detail: message }),

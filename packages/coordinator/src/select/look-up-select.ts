@@ -6,7 +6,13 @@ import {
   yieldToEventLoop,
   type NeededRight,
 } from '@tdnode/common';
-import type { MnodeService, Session, ViewDefinition } from '@tdnode/contracts';
+import {
+  BUILD_LEVEL,
+  Level,
+  type MnodeService,
+  type Session,
+  type ViewDefinition,
+} from '@tdnode/contracts';
 import { expandViews, tableUseKey, tablesOf, type SelectStatement } from '@tdnode/sql';
 import {
   forWholeDatabases,
@@ -15,10 +21,12 @@ import {
   type UserTables,
 } from '../access/user-tables.ts';
 import type { SelectCatalog } from '../catalog/select-catalog.ts';
+import { migratedViews } from './unmigrated.ts';
 
 /** Where metadata comes from, and for whom. */
 export interface MetadataSource {
   readonly mnode: MnodeService;
+  readonly featureLevel?: () => number;
   /** Without it, every select asks the mnode, and goes to all vgroups. */
   readonly catalog?: SelectCatalog | undefined;
   /** A view that is planned only for its columns. It hides what is stored under its name. */
@@ -104,8 +112,12 @@ export async function lookUpSelect(
         views.set(tableUseKey(db, view.name, readers), { ...view, db, readers: inner });
       }
     }
-    if (views.size === known)
-      return { statement, views: [...views.values()], byDatabase, isLimited };
+    if (views.size > known) continue;
+    const mayBeOld = known > 0 && (source.featureLevel?.() ?? BUILD_LEVEL) < Level.migratedForms;
+    const migrated = mayBeOld ? migratedViews(views, byDatabase) : undefined;
+    if (migrated !== undefined)
+      statement = expandViews(written, session.db, (...use) => migrated.get(tableUseKey(...use)));
+    return { statement, views: [...views.values()], byDatabase, isLimited };
   }
 }
 

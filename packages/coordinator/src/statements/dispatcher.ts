@@ -1,6 +1,13 @@
 import { Account, newOwner, syntaxError, withWarnings } from '@tdnode/common';
 import type { MnodeService, Session } from '@tdnode/contracts';
-import { accessesOf, type AlterTable, type Show, type Statement } from '@tdnode/sql';
+import {
+  accessesOf,
+  parseStored,
+  type AlterTable,
+  type CreateAlert,
+  type Show,
+  type Statement,
+} from '@tdnode/sql';
 import { planAlert } from '../alerts/plan-alert.ts';
 import { awaitJob } from './await-job.ts';
 import { PartialFailure } from './partial-failure.ts';
@@ -23,7 +30,8 @@ import { type Sessions, clientOf, type ZonedSession } from '../sessions/sessions
 import { requireValuesFit, roundingWarning, wideColumnOf } from '../tables/widen-to-double.ts';
 import { noteMnodeStatement } from '../undo/unlisted.ts';
 import type { Writes } from '../write/writes.ts';
-import { catalogOf } from '../select/look-up-select.ts';
+import { catalogOf, lookUpSelect } from '../select/look-up-select.ts';
+import { migratedText } from '../select/unmigrated.ts';
 
 /** The parts of a coordinator that statements use. */
 export interface StatementParts {
@@ -99,8 +107,7 @@ export class Dispatcher {
         );
         return this.#executeOnMnode(statement, text, session, context);
       case 'createAlert':
-        await planAlert(statement.source, session, environment);
-        return this.#executeOnMnode(statement, text, session, context);
+        return this.#createAlert(statement, text, session, context);
       case 'createView':
         await checkNewView(statement, text, session, environment);
         return this.#executeOnMnode(statement, text, session, context);
@@ -210,6 +217,23 @@ export class Dispatcher {
     if (!splitsVgroups) return adminResult(finished);
     const { warning } = result;
     return { kind: 'affected', rows: 0, ...(warning !== undefined && { warning }) };
+  }
+
+  async #createAlert(
+    statement: CreateAlert,
+    text: string,
+    session: ZonedSession,
+    context: RequestContext,
+  ): Promise<SqlResult> {
+    const { environment } = this.#parts;
+    const { source, origin } = statement;
+    if (origin !== undefined && source.what === 'select') {
+      const stored = { sql: text, dialect: session.dialect, sessionDb: session.db };
+      const sql = migratedText(stored, await lookUpSelect(source.select, session, environment));
+      if (sql !== text) return this.execute(parseStored({ ...stored, sql }), sql, session, context);
+    }
+    await planAlert(source, session, environment);
+    return this.#executeOnMnode(statement, text, session, context);
   }
 
   async #alterTable(

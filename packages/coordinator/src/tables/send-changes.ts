@@ -33,14 +33,13 @@ export async function sendToTables<Edit extends TableEdit>(
   changesOf: (edit: Edit) => readonly Change[],
   onApplied?: OnApplied<Edit>,
 ): Promise<void> {
-  const { mnode, vnodes, featureLevel, clock } = scope.environment;
+  const { mnode, vnodes, clock } = scope.environment;
   // A retry leaves out what has succeeded, since deleting again could remove newer rows.
   const pending = new Map(edits.map((edit) => [edit, edit.table.vgId]));
   const sendTo = async (vgId: VgId, own: readonly Edit[]): Promise<void> => {
     for (const record of inRecords(own, changesOf)) {
       scope.account.throwIfAborted();
-      const announcer = { directory: mnode.directory, featureLevel, clock };
-      await withAnnouncedTags(announcer, vgId, record.assignments, async (proof) => {
+      await withAnnouncedTags(mnode.directory, vgId, record.assignments, async (proof) => {
         await vnodes.write(vgId, 'change', markedPayload(scope, [...record.changes, ...proof]));
         for (const edit of record.edits) pending.delete(edit);
         onApplied?.(record.edits);

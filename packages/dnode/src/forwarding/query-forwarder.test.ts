@@ -1,6 +1,6 @@
 /** Dnode 1 forwards queries to dnode 2. Each must return its result, and leave no fragment running. */
 import { ErrorCode, TaosError, systemRandom, type VgId } from '@tdnode/common';
-import { BUILD_LEVEL, Level, type QueryRequest, type ResponseStream } from '@tdnode/contracts';
+import { BUILD_LEVEL, type QueryRequest, type ResponseStream } from '@tdnode/contracts';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { IncomingQueries } from './incoming-queries.ts';
@@ -24,7 +24,6 @@ interface Setting {
   readonly batches?: readonly Uint8Array[];
   readonly error?: Error;
   readonly atOnce?: () => Promise<undefined>;
-  readonly level?: number;
   /** The dnode to which the transport accepts no frames. */
   readonly congested?: number;
   /** What differs for some vgroups. */
@@ -32,7 +31,7 @@ interface Setting {
 }
 
 function pair(setting: Setting = {}) {
-  const { level = BUILD_LEVEL, congested } = setting;
+  const { congested } = setting;
   const transports = new TransportCounts();
   const clock = new ManualClock();
   const counts = { frames: 0, rpcs: 0, starts: 0 };
@@ -64,8 +63,7 @@ function pair(setting: Setting = {}) {
   const receiver = new IncomingQueries({ vnodes: { query }, send, clock });
   const sender = new QueryForwarder({
     self: () => 1,
-    featureLevel: () => level,
-    since: Level.forwardedQueries,
+    featureLevel: () => BUILD_LEVEL,
     counts: transports,
     byRpc: (_, request) => {
       counts.rpcs++;
@@ -105,7 +103,6 @@ test.each<[string, Setting, number, string]>([
   ['a late result', { atOnce: never }, 1, 'overdue'],
   ['a result that the transport refuses', { congested: 1 }, 1, 'overdue'],
   ['a request that the transport refuses', { congested: 2 }, 0, 'congested'],
-  ['a query at the base level', { level: Level.base }, 0, 'feature_level'],
 ])('%s uses RPC, and the fragment runs once', async (_, setting, frames, reason) => {
   const { sender, clock, counts, running, reasons } = pair(setting);
   const stream = sender.query(2, REQUEST);
@@ -164,18 +161,12 @@ test('truncated frames are ignored, and a malformed request starts nothing', () 
   expect(counts).toEqual({ frames: 1, rpcs: 0, starts: 0 });
 });
 
-test.each([
-  [BUILD_LEVEL, 2],
-  [Level.sharedFragments - 1, 32],
-])(
-  'at level %i, 16 vgroups take %i frames, and each gets its own result',
-  async (level, frames) => {
-    const vgroups = Array.from({ length: 16 }, (_, i) => ({ batches: [new Uint8Array(i)] }));
-    const { queryMany, counts, running } = pair({ level, vgroups });
-    expect(await Promise.all(queryMany(16).map(lengthsOf))).toEqual(vgroups.map((_, i) => [i]));
-    expect([counts, running.size]).toEqual([{ frames, rpcs: 0, starts: 16 }, 0]);
-  },
-);
+test('16 vgroups take one frame each way, and each gets its own result', async () => {
+  const vgroups = Array.from({ length: 16 }, (_, i) => ({ batches: [new Uint8Array(i)] }));
+  const { queryMany, counts, running } = pair({ vgroups });
+  expect(await Promise.all(queryMany(16).map(lengthsOf))).toEqual(vgroups.map((_, i) => [i]));
+  expect([counts, running.size]).toEqual([{ frames: 2, rpcs: 0, starts: 16 }, 0]);
+});
 
 test('a failed, a large and a slow vgroup continue by themselves', async () => {
   const error = new TaosError(ErrorCode.VND_NOT_SYNCED);

@@ -1,6 +1,6 @@
 /**
  * The frames of forwarded queries (docs/internals/protocols/transport.md). Like those of writes,
- * they travel outside any vgroup. They exist since `Level.forwardedQueries`.
+ * they travel outside any vgroup.
  */
 import { ByteReader, ByteWriter } from '@tdnode/common';
 

@@ -1,11 +1,5 @@
 import { encode } from '@tdnode/codec';
-import {
-  BUILD_LEVEL,
-  Level,
-  vnodeCalls,
-  type QueryRequest,
-  type RowsFragment,
-} from '@tdnode/contracts';
+import { BUILD_LEVEL, vnodeCalls, type QueryRequest, type RowsFragment } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { decodeRequests, encodeRequests } from './query-requests.ts';
 
@@ -55,12 +49,4 @@ test('a fragment without a cached plan, or a long one, is not cached', () => {
   const outputs = Array.from({ length: 3000 }, () => ({ kind: 'time' }) as const);
   expect(shapeAfterSending(rowsOf(1))).toBeUndefined();
   expect(shapeAfterSending(rowsOf(1, { shape: {}, outputs }))).toBeUndefined();
-});
-
-test('an older dnode gets the request of vnode.query', () => {
-  const level = Level.sharedFragments - 1;
-  const request = { vgId: 2, fragment: rowsOf(1, { shape: {} }) } as QueryRequest;
-  expect(encodeRequests([request], level)).toEqual(
-    encode(vnodeCalls.query.request, request, level),
-  );
 });

@@ -11,7 +11,6 @@ type TransportName = (typeof TRANSPORTS)[number];
 const WRITE_REASONS = ['no_connection', 'no_thread_connection'] as const;
 const REASONS = [
   ...WRITE_REASONS,
-  'feature_level',
   'large_request',
   'streamed_result',
   'congested',

@@ -1,7 +1,6 @@
 import { ErrorCode, systemClock, type VgId } from '@tdnode/common';
 import {
   BUILD_LEVEL,
-  Level,
   RedirectError,
   type QueryRequest,
   type ResponseStream,
@@ -20,7 +19,7 @@ const fragment = { kind: 'count-tables', tables, functions: 1, memoryBudgetBytes
 const QUERY = { vgId, fragment } as QueryRequest;
 
 /** Both ends of a connection. Frames wait in `queues` while `wire.isPaused`. */
-function pair(served: Partial<VnodeService>, level = BUILD_LEVEL) {
+function pair(served: Partial<VnodeService>) {
   const wire = { isPaused: false, vgIds: [] as number[] };
   const queues: [vgId: number, bytes: Uint8Array][][] = [[], []];
   const deliver = (): void => {
@@ -43,7 +42,7 @@ function pair(served: Partial<VnodeService>, level = BUILD_LEVEL) {
       {
         vnodes: served as VnodeService,
         clock: systemClock,
-        featureLevel: () => level,
+        featureLevel: () => BUILD_LEVEL,
         counts: new TransportCounts(),
       },
     );
@@ -129,20 +128,16 @@ test('a truncated or unknown frame of a stream is refused', () => {
     expect(() => far.onFrame(STREAM_FRAMES, frame)).toThrow();
 });
 
-test('small results of many vgroups take one frame each way, and streams to an older dnode', async () => {
+test('small results of many vgroups take one frame each way', async () => {
   const query = (request: QueryRequest): ResponseStream => {
     const batches = [Uint8Array.of(request.vgId)];
     return { ...streamOf(batches), atOnce: async () => batches };
   };
-  const framesAt = async (level: number): Promise<number[]> => {
-    const { near, wire } = pair({ query }, level);
-    const vgIds = [2, 3, 4] as VgId[];
-    const results = vgIds.map((id) => batchesOf(near.query({ ...QUERY, vgId: id })));
-    expect(near.isBusy).toBe(true);
-    expect(await Promise.all(results)).toEqual(vgIds.map((id) => [Uint8Array.of(id)]));
-    expect(near.isBusy).toBe(false);
-    return wire.vgIds;
-  };
-  expect(await framesAt(BUILD_LEVEL)).toEqual([0, 0]);
-  expect(new Set(await framesAt(Level.sharedFragments - 1))).toEqual(new Set([STREAM_FRAMES]));
+  const { near, wire } = pair({ query });
+  const vgIds = [2, 3, 4] as VgId[];
+  const results = vgIds.map((id) => batchesOf(near.query({ ...QUERY, vgId: id })));
+  expect(near.isBusy).toBe(true);
+  expect(await Promise.all(results)).toEqual(vgIds.map((id) => [Uint8Array.of(id)]));
+  expect(near.isBusy).toBe(false);
+  expect(wire.vgIds).toEqual([0, 0]);
 });

@@ -1,7 +1,6 @@
 import { decode, encode } from '@tdnode/codec';
 import { systemRandom, threadWatch, type Clock, type Timer, type VgId } from '@tdnode/common';
 import {
-  Level,
   vnodeCalls,
   type QueryRequest,
   type ResponseStream,
@@ -73,7 +72,6 @@ export class WorkerLink implements LinkHandler {
     this.#queries = new QueryForwarder({
       self: () => ONLY_PEER,
       featureLevel,
-      since: Level.sharedFragments,
       send,
       byRpc: (_dnodeId, request) => this.#openStream(request),
       clock,

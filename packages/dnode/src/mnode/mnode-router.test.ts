@@ -36,6 +36,7 @@ function routerOf(answer: AdminResult = affected): {
       },
       onChange: () => () => {},
       onOutdated: () => () => {},
+      otherDnodes: () => [],
     } as unknown as Mnode;
     router.setLocal(local);
   };

@@ -1,4 +1,4 @@
-import { BUILD_LEVEL, Level, NO_POSITION, READ_LEASE_MS } from '@tdnode/contracts';
+import { NO_POSITION, READ_LEASE_MS } from '@tdnode/contracts';
 import { yieldToEventLoop } from '@tdnode/common';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -31,7 +31,6 @@ function leader(mnode = {}) {
   let onChange;
   lease.setLocal({
     hasLease: true,
-    featureLevel: BUILD_LEVEL,
     otherDnodes: () => [2],
     laggingDatabases: () => [],
     onOutdated: (listener) => void (onChange = listener),
@@ -72,7 +71,12 @@ test('a new leader answers the confirmation that it sent as a follower', async (
   const { lease, respond } = holder();
   const served = [];
   void lease.confirm().then(() => served.push('select'));
-  lease.setLocal({ hasLease: false, awaitLease: async () => {}, onOutdated: () => () => {} });
+  lease.setLocal({
+    hasLease: false,
+    awaitLease: async () => {},
+    onOutdated: () => () => {},
+    otherDnodes: () => [],
+  });
   // The last leader redirects the request to this dnode, whose handler confirms before it responds.
   void lease.confirm().then(() => respond());
   await yieldToEventLoop();
@@ -105,8 +109,8 @@ test("the last leader's host is waited for only as long as an earlier lease coul
   const recent = after(READ_LEASE_MS - 100);
   expect(await recent.isRecallingAfter(100)).toBe(true);
   expect(await recent.isRecallingAfter(100)).toBe(false);
-  for (const more of [{ featureLevel: Level.leaderLeases - 1 }, { otherDnodes: () => [2, 3] }])
-    expect(await after(READ_LEASE_MS, more).isRecallingAfter(READ_LEASE_MS)).toBe(true);
+  const more = { otherDnodes: () => [2, 3] };
+  expect(await after(READ_LEASE_MS, more).isRecallingAfter(READ_LEASE_MS)).toBe(true);
 });
 
 test.each([

@@ -16,11 +16,9 @@ import {
   ping,
   renewSecret,
   serve,
-  serveFallbacks,
   serveVnodes,
   status,
-  withFallbacks,
-  type CallClient,
+  versionWithLevel,
   type DnodeAddress,
   type DnodeCommands,
   type DnodeOperations,
@@ -44,7 +42,7 @@ import { Admission } from '../membership/admission.ts';
 import type { IncomingQueries } from '../forwarding/incoming-queries.ts';
 import { LostReaders } from './lost-readers.ts';
 import type { MnodeRouter } from '../mnode/mnode-router.ts';
-import { feedOf, localLeaderSource, serveMnode } from '../serve/serve-mnode.ts';
+import { localLeaderSource, serveMnode } from '../serve/serve-mnode.ts';
 import { serveSqlClients, type SqlBackend } from '../serve/serve-sql.ts';
 
 /** Dependencies of `ClusterRpc`. */
@@ -104,11 +102,6 @@ export interface RpcServices {
  */
 export class ClusterRpc {
   readonly client: RpcClient;
-  /**
-   * Wraps `client`. While the cluster is at the base feature level, it sends newer calls in the
-   * form of release 0.2.0 (docs/internals/protocols/levels.md).
-   */
-  readonly calls: CallClient;
   readonly secret: ClusterSecret;
   readonly admission: Admission;
   readonly tls: TlsOptions | undefined;
@@ -147,7 +140,6 @@ export class ClusterRpc {
       level: options.featureLevel,
       electionTimeoutMs,
     });
-    this.calls = withFallbacks(this.client, options.featureLevel);
     this.#lostReaders = new LostReaders({
       server: this.#server,
       isConnected: options.isConnected,
@@ -158,7 +150,7 @@ export class ClusterRpc {
       electionTimeoutMs,
       secret: this.secret,
       endPoint: this.#endPoint,
-      version: config.version,
+      version: versionWithLevel(config.version),
       clusterId,
       dnodeId,
       client: this.client,
@@ -185,7 +177,6 @@ export class ClusterRpc {
     serve(server, imageCalls, images);
     serve(server, operationCalls, services.operations);
     serve(server, cacheCalls, { invalidate: (changes) => mnodes.invalidate(changes) });
-    serveFallbacks(server, { vnodes, images, feed: feedOf(metadata) });
     this.#stopChanges = serveMnode(server, metadata);
     serveSqlClients(server, services.sql);
     server.handle(status, (report, { caller }) => {

@@ -12,7 +12,7 @@ import {
   type VgId,
   type Timer,
 } from '@tdnode/common';
-import { Level, vnodeCalls, type DnodeAddress, type VnodeService } from '@tdnode/contracts';
+import { BUILD_LEVEL, vnodeCalls, type DnodeAddress, type VnodeService } from '@tdnode/contracts';
 import { MNODE_VGID } from '@tdnode/mnode';
 import { directRoute, type Route } from '@tdnode/rpc';
 import {
@@ -20,12 +20,14 @@ import {
   isSilence,
   transportTiming,
   type LinkCredentials,
+  type MetPeer,
   type PeerAddress,
   type SendLane,
 } from '@tdnode/sync';
 import type { EngineClient } from '@tdnode/vnode';
 import type { ClusterMap } from '../state/cluster-map.ts';
 import type { ClusterRpc } from './cluster-rpc.ts';
+import type { FeatureLevel } from '../state/feature-level.ts';
 import type { IdentityFiles } from '../state/identity.ts';
 import { IncomingQueries } from '../forwarding/incoming-queries.ts';
 import { KnownArbitrator } from '../state/known-arbitrator.ts';
@@ -39,6 +41,7 @@ import {
 } from '../forwarding/query-frames.ts';
 import type { TransportCounts } from '../forwarding/transport-counts.ts';
 import { NO_VGROUP } from '../forwarding/write-frames.ts';
+import { refusalOfBuild } from './peer-builds.ts';
 import { ThreadOffers, type ThreadSharing } from './thread-offers.ts';
 import { WriteForwarder } from '../forwarding/write-forwarder.ts';
 
@@ -65,8 +68,9 @@ export interface ReplicationNetworkOptions {
   readonly map: ClusterMap;
   readonly rpc: Pick<
     ClusterRpc,
-    'admission' | 'secret' | 'tls' | 'calls' | 'featureLevel' | 'startedQueries'
+    'admission' | 'secret' | 'tls' | 'client' | 'featureLevel' | 'startedQueries'
   >;
+  readonly features: Pick<FeatureLevel, 'current' | 'isConfirmed'>;
   readonly route?: Route | undefined;
   /** Stores the address of the arbitrator that has proved that it knows the cluster secret. */
   readonly files: IdentityFiles;
@@ -120,10 +124,9 @@ export class ReplicationNetwork {
     this.#queries = new QueryForwarder({
       self: () => identity().dnodeId,
       featureLevel: rpc.featureLevel,
-      since: Level.forwardedQueries,
       byRpc: (dnodeId, request) => {
         counts.add('query', 'rpc');
-        return rpc.calls.stream(map.endPointOf(dnodeId), vnodeCalls.query, request);
+        return rpc.client.stream(map.endPointOf(dnodeId), vnodeCalls.query, request);
       },
       counts,
       send,
@@ -132,7 +135,6 @@ export class ReplicationNetwork {
     });
     this.#incomingQueries = new IncomingQueries({ vnodes: engines.vnodes, send, clock });
     this.offers = new ThreadOffers({
-      featureLevel: rpc.featureLevel,
       credentials: () => this.#credentials(),
       connected: () =>
         map.dnodes
@@ -320,6 +322,14 @@ export class ReplicationNetwork {
     }
   }
 
+  async #refusalOf({ dnodeId, endPoint: signed, level }: MetPeer): Promise<string | undefined> {
+    if (dnodeId === ARBITRATOR_ID) return undefined;
+    const { map, rpc, features } = this.#options;
+    const endPoint = signed ?? map.dnodes.find((one) => one.dnodeId === dnodeId)?.endPoint;
+    if (endPoint === undefined) return 'it is no longer in the list of dnodes';
+    return refusalOfBuild({ dnodeId, endPoint, level }, features, rpc.client);
+  }
+
   async #open(port: number): Promise<Transport> {
     const { config, rpc, engines, mnode, clock, logger } = this.#options;
     const { self, clusterId, timing } = this.#credentials();
@@ -333,6 +343,7 @@ export class ReplicationNetwork {
       logger,
       tls: rpc.tls,
       timing,
+      levels: { own: BUILD_LEVEL, refusalOf: (peer) => this.#refusalOf(peer) },
     });
     transport.onFrame((from, vgId, bytes) => {
       if (vgId === NO_VGROUP) this.#receiveForwarded(from, bytes);

@@ -1,5 +1,4 @@
 import { Socket } from 'node:net';
-import { Level } from '@tdnode/contracts';
 import type { LinkCredentials, LinkSettings, Preamble } from '@tdnode/sync';
 import { expect, test } from 'vitest';
 import { ThreadOffers } from './thread-offers.ts';
@@ -8,11 +7,10 @@ const ENGINE = { kind: 'engine', index: 0 } as const;
 
 /** Dnodes 1 and 2, each with one engine that never takes its sockets. */
 function pair() {
-  const state = { level: Level.threadLinks as number, isUp: true, keys: [Uint8Array.of(1)] };
+  const state = { isUp: true, keys: [Uint8Array.of(1)] };
   const dnodeOf = (dnodeId: number) => {
     const updates: LinkSettings[] = [];
     const offers: ThreadOffers = new ThreadOffers({
-      featureLevel: () => state.level,
       credentials: () => ({ keys: state.keys }) as unknown as LinkCredentials,
       connected: () => (state.isUp ? [{ dnodeId: 3 - dnodeId, host: 'h', port: 1 }] : []),
       send: (to, frame) => sent.push(() => dnodes[to - 1]!.offers.receive(dnodeId, frame)) > 0,
@@ -42,13 +40,9 @@ function pair() {
   return { state, dnodes, share, exchange, isHandedOn };
 }
 
-test('threads are offered from their feature level on', () => {
-  const { state, dnodes, share, exchange } = pair();
-  state.level = Level.threadLinks - 1;
+test('threads are offered once they are shared', () => {
+  const { dnodes, share } = pair();
   share();
-  expect(dnodes[0].offerOfPeer()).toBeUndefined();
-  state.level = Level.threadLinks;
-  exchange();
   expect(dnodes[0].offerOfPeer()?.threads).toEqual({ engine: 1, worker: 0 });
 });
 

@@ -1,30 +1,30 @@
 /** A delete that is repeated or overtaken could remove newer rows. */
 import { setImmediate } from 'node:timers/promises';
 import type { VgId } from '@tdnode/common';
-import { Level, decodeChanges, encodeChanges } from '@tdnode/contracts';
+import { decodeChanges, encodeChanges } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { ChangeOrder } from './change-order.ts';
 
 const DELETE = { kind: 'deleteRows', uid: 7, isStable: false, from: 1, to: 2 } as const;
 
-function open(level: number) {
-  const order = new ChangeOrder({ next: () => 0.5 } as never, () => level);
-  const sent: { vgId: number; changes: unknown; isIdempotent: boolean; fail: () => void }[] = [];
+function open() {
+  const order = new ChangeOrder({ next: () => 0.5 } as never);
+  const sent: { vgId: number; changes: unknown; fail: () => void }[] = [];
   const run = (vgId: number): Promise<unknown> =>
     order.run(
       vgId as VgId,
       encodeChanges([DELETE]),
-      (payload, isIdempotent) =>
+      (payload) =>
         new Promise((_, reject) => {
           const fail = (): void => reject(new Error('lost'));
-          sent.push({ vgId, changes: decodeChanges(payload), isIdempotent, fail });
+          sent.push({ vgId, changes: decodeChanges(payload), fail });
         }),
     );
   return { sent, run };
 }
 
 test("a vgroup's changes are sent one by one with rising numbers, and delay no other vgroup", async () => {
-  const { sent, run } = open(Level.changeIds);
+  const { sent, run } = open();
   const [first, second] = [run(2), run(2), run(3)];
   sent[0]!.fail();
   await expect(first).rejects.toThrow('lost');
@@ -37,13 +37,6 @@ test("a vgroup's changes are sent one by one with rising numbers, and delay no o
   expect(sent).toMatchObject(
     [1, 2, 3, 4].map((number) => ({
       changes: [DELETE, { kind: 'once', number }],
-      isIdempotent: true,
     })),
   );
-});
-
-test('a delete is not retried while vnodes cannot recognize the retry', () => {
-  const { sent, run } = open(Level.changeIds - 1);
-  void run(2);
-  expect(sent).toMatchObject([{ changes: [DELETE], isIdempotent: false }]);
 });

@@ -227,22 +227,11 @@ test('a vgroup missing from its only dnode fails immediately, and the error name
   expect(asked).toEqual([2]);
 });
 
-test('a delete with an unknown outcome is resent only if vnodes can recognize it', async () => {
+test('a delete with an unknown outcome is resent', async () => {
   const removal = encodeChanges([{ kind: 'deleteRows', uid: 1, isStable: false, from: 0, to: 9 }]);
   const current = routerOf({ 2: [lost(true)] }, [[2, 3]]);
   await current.router.vnodes.write(VG, 'change', removal);
   expect(current.asked).toEqual([2, 3]);
-
-  const level = Level.changeIds - 1;
-  const old = routerOf({ 2: [lost(true)], 3: [lost(true)] }, [[2, 3]], { level, keepsFirst: true });
-  await expect(old.router.vnodes.write(VG, 'change', removal)).rejects.toBeInstanceOf(NetworkError);
-  expect(old.asked.splice(0)).toEqual([2]);
-  await old.router.vnodes.write(
-    VG,
-    'change',
-    encodeChanges([{ kind: 'sequence', after: 0, last: 1 }]),
-  );
-  expect(old.asked).toEqual([3, 2]);
 });
 
 test.each([ErrorCode.WAL_APP_ERROR, ErrorCode.VND_APP_ERROR])(

@@ -26,7 +26,7 @@ import {
 } from '@tdnode/contracts';
 import { lostVgroup, outageRemedy } from '@tdnode/mnode';
 import type { Absences } from './absences.ts';
-import { ChangeOrder, type SendWrite } from './change-order.ts';
+import { ChangeOrder } from './change-order.ts';
 import type { ClusterMap } from '../state/cluster-map.ts';
 import { decideRetry, isMissingVnode, isReplicaFault, type FailedAttempt } from './retry-policy.ts';
 import { RoutedStream } from './routed-stream.ts';
@@ -39,6 +39,9 @@ import {
 import { ReadSpreader } from './read-spreader.ts';
 import { SilenceWatch } from './silence-watch.ts';
 import { WriteSessions } from './write-sessions.ts';
+
+/** Sends a payload with retries. Unless `isIdempotent`, it must not repeat one that may have run. */
+type SendWrite = (payload: Uint8Array, isIdempotent: boolean) => Promise<WriteResult>;
 
 /** The placement of vgroups (which dnodes hold their replicas), from the cached metadata. */
 export interface VgroupPlacements {
@@ -148,7 +151,7 @@ export class VnodeRouter {
   constructor(options: VnodeRouterOptions) {
     this.#options = options;
     this.#silence = new SilenceWatch(options.clock, (vgId) => this.#survey(vgId, this.#silenceMs));
-    this.#changes = new ChangeOrder(systemRandom, options.featureLevel);
+    this.#changes = new ChangeOrder(systemRandom);
   }
 
   /**
@@ -169,7 +172,7 @@ export class VnodeRouter {
       case 'submit':
         return this.#sendRows(vgId, payload, send);
       case 'change':
-        return this.#changes.run(vgId, Buffer.from(payload), send);
+        return this.#changes.run(vgId, Buffer.from(payload), (numbered) => send(numbered, true));
       case 'digest':
         return send(Buffer.from(payload), true);
     }

@@ -60,7 +60,7 @@ export function localLeaderSource(
 }
 
 /** Returns a feed service that forwards each call to the source's current service. */
-export function feedOf(source: MnodeSource): FeedService {
+function feedOf(source: MnodeSource): FeedService {
   return routed(feedCalls, (invoke) => ask(source, ({ feed }) => invoke(feed)));
 }
 

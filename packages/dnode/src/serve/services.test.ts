@@ -12,7 +12,8 @@ import {
   type VgId,
 } from '@tdnode/common';
 import {
-  Level,
+  BUILD_LEVEL,
+  OLDEST_LEVEL,
   RedirectError,
   clientOf,
   commandCalls,
@@ -21,11 +22,8 @@ import {
   ping,
   remoteVnodes,
   serve,
-  serveFallbacks,
   serveVnodes,
   status,
-  withFallbacks,
-  type CallClient,
   type CatalogChange,
   type MnodeService,
   type StatusResponse,
@@ -59,10 +57,6 @@ function client(settings?: NodeSettings): RpcClient {
   const made = newClient(settings).client;
   closing.push(() => made.close());
   return made;
-}
-
-function clientAt(level: number): CallClient {
-  return withFallbacks(client({ level }), () => level);
 }
 
 const vg = 7 as VgId;
@@ -124,7 +118,7 @@ function recorder(answers: Record<string, unknown>): { service: never; asked: un
   return { service: service as never, asked };
 }
 
-test.each([...new Set(Object.values(Level))])(
+test.each([OLDEST_LEVEL, BUILD_LEVEL])(
   'at level %d, a remote vnode receives the same requests as a local one',
   async (level) => {
     const stream = {
@@ -166,9 +160,8 @@ test.each([...new Set(Object.values(Level))])(
     });
     const endPoint = await listening((server) => {
       serveVnodes(server, service);
-      serveFallbacks(server, { vnodes: service, images: service, feed: service });
     });
-    const remote = remoteVnodes(clientAt(level), () => endPoint);
+    const remote = remoteVnodes(client({ level }), () => endPoint);
     const payload = new Uint8Array(5_000_000).fill(3);
     expect(await remote.write(vg, 'submit', payload)).toEqual({ version: 9 });
     expect(Buffer.compare(asked.shift()![3] as Uint8Array, payload)).toBe(0);
@@ -200,7 +193,7 @@ test.each([...new Set(Object.values(Level))])(
   },
 );
 
-test.each([...new Set(Object.values(Level))])(
+test.each([OLDEST_LEVEL, BUILD_LEVEL])(
   'at level %d, images and the feed are served',
   async (level) => {
     const copy = { bytes: Uint8Array.of(1, 2), last: 3, end: 4, isLeader: true };
@@ -208,10 +201,9 @@ test.each([...new Set(Object.values(Level))])(
     const endPoint = await listening((server) => {
       serve(server, imageCalls, service);
       serve(server, feedCalls, service);
-      serveFallbacks(server, { vnodes: service, images: service, feed: service });
     });
-    const images = clientOf(imageCalls, clientAt(level), () => endPoint);
-    const feed = clientOf(feedCalls, clientAt(level), () => endPoint);
+    const images = clientOf(imageCalls, client({ level }), () => endPoint);
+    const feed = clientOf(feedCalls, client({ level }), () => endPoint);
     expect(await images.readLog({ vgId: vg, from: 3 })).toEqual(copy);
     expect(await images.holdLog({ vgId: vg, reader: 'feed', from: Infinity })).toBeUndefined();
     expect(await feed.committed({ topic: 't', group: 'g' })).toEqual([[2, 7]]);
@@ -468,7 +460,7 @@ test('heartbeats, pings and commands arrive unchanged', async () => {
     dnodes: [{ dnodeId: 1, endPoint: 'h1:6030' }],
     mnodes: [],
     mnodeId: 65_538,
-    featureLevel: 35,
+    featureLevel: OLDEST_LEVEL,
     commands: [
       { kind: 'create', config, life: 1 },
       { kind: 'alter', config },

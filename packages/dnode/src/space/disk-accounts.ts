@@ -122,15 +122,11 @@ export class DiskAccounts {
     }
   }
 
-  /**
-   * Applies the horizons from the mnode's status response. Below `Level.diskAccounts` the response
-   * has none, and every horizon becomes infinite.
-   */
-  follow(horizons: readonly DiskHorizon[] | undefined): void {
+  /** Applies the horizons from the mnode's status response. */
+  follow(horizons: readonly DiskHorizon[]): void {
     this.#unansweredSince = undefined;
     for (const [number, { account }] of this.#devices) {
-      const ordered = horizons?.find(({ disk }) => disk === number)?.time ?? 0;
-      account.horizon = horizons === undefined ? Infinity : ordered;
+      account.horizon = horizons.find(({ disk }) => disk === number)?.time ?? 0;
     }
   }
 

@@ -6,6 +6,7 @@ import { seedNodesOf } from '../state/own-end-point.ts';
 import { refuseCopiedFolder } from './copied-folder.ts';
 import { planEmptyStart } from './founding.ts';
 import { reviewLoneCluster } from './lone-cluster.ts';
+import { refuseRollingFromOldLevel } from './older-peers.ts';
 import type { StartContext, StartPlan } from './start-context.ts';
 
 /**
@@ -17,6 +18,7 @@ export async function planStart(context: StartContext): Promise<StartPlan> {
   const { config, fs, logger } = context;
   const files = new IdentityFiles(fs, config.dataDir);
   await refuseCopiedFolder(context, files);
+  await refuseRollingFromOldLevel(context, files);
   const conflict = await reviewLoneCluster(context, files);
 
   const identity = files.readIdentity();

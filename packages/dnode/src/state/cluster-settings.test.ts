@@ -47,12 +47,10 @@ test("the cluster's values apply in all threads and after a restart, with one wa
   expect([restarted.settings.report.version, restarted.warnings]).toEqual([0, []]);
 });
 
-test("below level 37, the leader's backup parameters apply to vnodes, but not to this mnode", () => {
+test('the backup parameters that release 0.3.0 has saved apply to vnodes, but not to this mnode', () => {
   const fs = withFile('backupParameters.json', '{"backupWal": 1}');
   const { settings } = start(fs);
   expect([settings.config.backupWal, settings.mnodeConfig.backup.walIntervalMs]).toEqual([1, 0]);
-  settings.adoptBackupParameters(undefined);
-  expect(start(fs).settings.config).toEqual({ ...own, driverDialect: 2 });
 });
 
 test.each(['{', '{"statusInterval": "x"}', '{"timezone": "Mars"}', '{"dataDir": "/"}'])(

@@ -15,12 +15,12 @@ import {
   type RequestConfig,
   type SettingValue,
 } from '@tdnode/common';
-import type { BackupParameters, SentSettings, SettingsReport } from '@tdnode/contracts';
+import type { SentSettings, SettingsReport } from '@tdnode/contracts';
 import type { MnodeConfig, SettingsHost } from '@tdnode/mnode';
 import type { IdentityFiles } from './identity.ts';
 import { mnodeConfig } from './mnode-config.ts';
 
-/** The version of settings that the mnode does not store yet, below feature level 37. */
+/** The version before the mnode has sent any settings, and of those that release 0.3.0 saved. */
 const UNSTORED = 0;
 
 type SettingsFile = Pick<IdentityFiles, 'readSettings' | 'writeSettings'>;
@@ -106,14 +106,6 @@ export class ClusterSettings implements SettingsHost {
     this.#apply(settings);
     this.#saved.writeSettings(settings);
     this.#logChanges(before);
-  }
-
-  /**
-   * Adopts the backup settings of the mnode leader's taos.cfg, which that leader sends until the
-   * cluster stores its settings.
-   */
-  adoptBackupParameters(parameters: BackupParameters | undefined): void {
-    this.adopt({ version: UNSTORED, values: settingValuesOf(parameters ?? {}) });
   }
 
   /** `settings` is undefined for a dnode that has never had any. */

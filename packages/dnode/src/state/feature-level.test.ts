@@ -1,5 +1,5 @@
 import { replaceFile, silentLogger } from '@tdnode/common';
-import { sharedLevel } from '@tdnode/contracts';
+import { OLDEST_LEVEL, sharedLevel } from '@tdnode/contracts';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { FeatureLevel } from './feature-level.ts';
@@ -18,11 +18,20 @@ test('the level only rises, reaches other threads, and survives a restart', () =
   const files = new IdentityFiles(new MemoryFileSystem(), '/data');
   const { features } = open(files);
   const inAnotherThread = sharedLevel(features.shared);
-  expect(features.current()).toBe(35);
-  for (const level of [35, 36, 35]) features.raise(level);
-  expect([features.current(), inAnotherThread()]).toEqual([36, 36]);
+  expect([features.current(), features.isConfirmed]).toEqual([OLDEST_LEVEL, false]);
+  for (const level of [40, 41, 40]) features.raise(level);
+  expect([features.current(), inAnotherThread()]).toEqual([41, 41]);
   const restarted = open(files);
-  expect([restarted.features.current(), restarted.warnings]).toEqual([36, []]);
+  expect([restarted.features.current(), restarted.warnings]).toEqual([41, []]);
+});
+
+test('a saved level below the oldest is not confirmed until the mnode has raised it', () => {
+  const files = new IdentityFiles(new MemoryFileSystem(), '/data');
+  files.writeFeatureLevel(OLDEST_LEVEL - 1);
+  const { features } = open(files);
+  expect(features.isConfirmed).toBe(false);
+  features.raise(OLDEST_LEVEL);
+  expect([features.isConfirmed, open(files).features.isConfirmed]).toEqual([true, true]);
 });
 
 test.each(['{', '{"level":"35"}', '{"level":35.5}'])(
@@ -32,9 +41,9 @@ test.each(['{', '{"level":"35"}', '{"level":35.5}'])(
     const files = new IdentityFiles(fs, '/data');
     replaceFile(fs, '/data/dnode/featureLevel.json', Buffer.from(text));
     const { features, warnings } = open(files);
-    expect(features.current()).toBe(35);
+    expect([features.current(), features.isConfirmed]).toEqual([OLDEST_LEVEL, true]);
     expect(warnings).toEqual([expect.stringContaining('featureLevel.json cannot be read')]);
-    features.raise(35);
-    expect(files.readFeatureLevel()).toBe(35);
+    features.raise(40);
+    expect(files.readFeatureLevel()).toBe(40);
   },
 );

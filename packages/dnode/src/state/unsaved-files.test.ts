@@ -17,13 +17,13 @@ test('a new dnode and a new level apply at once on a full disk, and are saved la
 
   fs.fail({ operation: 'create', code: 'ENOSPC', times: Infinity });
   map.update(dnodes, dnodes);
-  level.raise(36);
+  level.raise(41);
   files.saveAgain();
-  expect([notified, level.current()]).toEqual([[2], 36]);
+  expect([notified, level.current()]).toEqual([[2], 41]);
   expect(() => files.writeIdentity({ dnodeId: 1, clusterId: 'c' })).toThrow('ENOSPC');
 
   fs.heal();
   files.saveAgain();
   const restarted = new IdentityFiles(fs, '/data');
-  expect([restarted.readDnodes(), restarted.readFeatureLevel()]).toEqual([dnodes, 36]);
+  expect([restarted.readDnodes(), restarted.readFeatureLevel()]).toEqual([dnodes, 41]);
 });

@@ -88,7 +88,6 @@ export class WorkerDnode {
     const mnode = new MnodeRouter({
       remote: this.#remoteMnode,
       clock,
-      featureLevel,
       notReady: () => undefined, // the main thread refuses the call
       areWritesInOrder: () => false,
     });

@@ -58,7 +58,6 @@ import { tagConverter, type TagConverter } from './tag-literal.ts';
 import { lengthened, widened } from './widen-column.ts';
 import { rowLimitOf } from './row-limit.ts';
 import { checkTagBytes, tagLimitOf, type TagLimit } from './tag-limit.ts';
-import { levelInForce } from '../sdb/state.ts';
 import { directoryService } from '../directory/directory-service.ts';
 
 /** The internal user under which the server's own changes are listed. */
@@ -431,13 +430,8 @@ async function setTag(
     reason = cluster.isAwaitingReports ? undefined : unavailabilityOf(cluster, { db, vgroup }),
   ] = await awaitDelivery(context, db, [table.name]);
   if (reason !== undefined) throw reason;
-  const announcer = {
-    directory: directoryService(context),
-    featureLevel: () => levelInForce(stateOf(context)),
-    clock: context.clock,
-  };
   const assignments = changes.map((change) => ({ ...change, schemaUid: table.schemaUid }));
-  await withAnnouncedTags(announcer, table.vgId, assignments, (proof) =>
+  await withAnnouncedTags(directoryService(context), table.vgId, assignments, (proof) =>
     vnodes.write(table.vgId, 'change', encodeChanges([...changes, ...proof])),
   );
   // Without this warning, a user might run `undo last`, which would undo an earlier change instead.

@@ -13,7 +13,7 @@ import {
 import { checkStoredLength, type TableGrant, type UserState } from '@tdnode/contracts';
 import { asLiterals, printExpression, printTableName, type RightsClause } from '@tdnode/sql';
 import { noSuchTable, stateOf, type Context } from '../context.ts';
-import { conditionOfGrant, parseCondition, tagIdsOf } from '../rights/grant-conditions.ts';
+import { conditionOfGrant, tagIdsOf } from '../rights/grant-conditions.ts';
 import type { SdbState } from '../sdb/state.ts';
 import { objectNamed, objectOfGrant, type GrantedObject } from '../sdb/table-grants.ts';
 import { dbByName } from './databases.ts';
@@ -44,7 +44,7 @@ export function withTableGrant(
   }
   // Grants on dropped tables of this name end here, so that they cannot pile up.
   const kept = tableGrants.filter((grant) => !isOn(grant, clause) || grant.created === created);
-  const had = kept.find((grant) => isOn(grant, clause) && hasCondition(grant, condition));
+  const had = kept.find((grant) => isOn(grant, clause) && grant.condition === condition);
   if (had === undefined) return [...kept, wanted];
   return kept.map((grant) =>
     grant === had ? withRights(wanted, [...rightsOf(had), ...rights]) : grant,
@@ -75,7 +75,7 @@ export function withoutTableGrant(
   const revoked = { db: clause.db, ...grantedRights(clause.rights) };
   const onTable = tableGrants.filter((grant) => isOn(grant, clause));
   const condition = conditionText(clause);
-  const named = onTable.filter((grant) => condition === '' || hasCondition(grant, condition));
+  const named = onTable.filter((grant) => condition === '' || grant.condition === condition);
   if (named.length === 0) requireNothingToRevoke(context, user, clause, onTable);
   if (
     !clause.rights.includes('write') &&
@@ -157,12 +157,6 @@ function isOn(grant: TableGrant, { db, table }: Pick<TableGrant, 'db' | 'table'>
 /** A clause's condition as a grant stores it. A bound value becomes a literal, so that a revoke can name it either way. */
 export function conditionText({ condition }: RightsClause): string {
   return condition === undefined ? '' : printExpression(asLiterals(condition));
-}
-
-/** An earlier release may have printed the same condition with fewer quotes or parentheses. */
-export function hasCondition(grant: TableGrant, text: string): boolean {
-  if (grant.condition === text) return true;
-  return grant.condition !== '' && printExpression(parseCondition(grant)) === text;
 }
 
 function nameOf({ db, table }: Pick<TableGrant, 'db' | 'table'>): string {

@@ -109,31 +109,6 @@ test('a silent dnode is offline after three intervals, and back with its next re
   expect((await harness.sql('show dnodes'))[1]![4]).toBe('ready');
 });
 
-test.each([
-  ['numOfMnodes', { numOfMnodes: 1 }, 'numOfMnodes not match'],
-  ['balance', { balance: 0 }, 'balance not match'],
-  ['mnodeEqualVnodeNum', { mnodeEqualVnodeNum: 3 }, 'mnEqualVn not match'],
-  ['offlineThreshold', { offlineThreshold: 5 }, 'offThreshold not match'],
-  ['statusInterval', { statusInterval: 2 }, 'interval not match'],
-  ['maxTablesPerVnode', { maxTablesPerVnode: 7 }, 'maxTabPerVn not match'],
-  ['maxVgroupsPerDb', { maxVgroupsPerDb: 7 }, 'maxVgPerDb not match'],
-  ['arbitrator', { arbitrator: 'a:6042' }, 'arbitrator not match'],
-  ['timezone', { timezone: 'Asia/Shanghai' }, 'timezone not match'],
-])(
-  'a different %s makes the dnode offline, with a reason and a detailed message',
-  async (name, change, reason) => {
-    const harness = await ClusterHarness.open();
-    const second = await harness.join('h2:6030', (dnode) => {
-      dnode.parameters = { ...dnode.parameters, ...change };
-    });
-    const row = (await harness.sql('show dnodes'))[1]!;
-    expect([row[4], row[7]]).toEqual(['offline', reason]);
-    const detail = second.lastResponse?.kind === 'refused' ? second.lastResponse.detail : '';
-    const [value] = Object.values(change);
-    expect(detail).toContain(`${name} is ${typeof value === 'string' ? `'${value}'` : value}`);
-  },
-);
-
 test('refuses an unknown dnode, a foreign cluster and another version', async () => {
   const harness = await ClusterHarness.open(4, oneTableEach);
   const unknownDnode = harness.cluster.add('h9:6030');

@@ -132,13 +132,13 @@ test('a new dnode that is refused for offlineThreshold is dropped, and can be cr
   const cluster = { ...config.cluster, offlineThreshold: 8 };
   const harness = await ClusterHarness.open(6, { ...config, cluster });
   const second = await harness.join('h2:6030', (dnode) => {
-    dnode.parameters = { ...cluster, balance: 0 };
+    dnode.version = '2.0.20.0';
   });
   await harness.run(4);
-  expect(await stateOf(harness, 2)).toEqual(['offline', 'balance not match']);
+  expect(await stateOf(harness, 2)).toEqual(['offline', 'version not match']);
   await harness.run(8);
   expect(await stateOf(harness, 2)).toBeUndefined();
-  second.parameters = cluster;
+  second.version = harness.first.version;
   await harness.sql("create dnode 'h2:6030'");
   await harness.run(12);
   expect(await stateOf(harness, 3)).toEqual(['ready', '']);

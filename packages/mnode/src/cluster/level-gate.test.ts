@@ -1,33 +1,48 @@
 import { silentLogger } from '@tdnode/common';
-import { BUILD_LEVEL, NO_STREAM_OWNER, type SdbRecord } from '@tdnode/contracts';
+import { BUILD_LEVEL, OLDEST_LEVEL, type SdbRecord } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { applyRecord } from '../sdb/apply.ts';
-import type { DbState } from '../sdb/db-state.ts';
-import { emptyFeed } from '../sdb/feed-state.ts';
-import type { Sdb } from '../sdb/sdb.ts';
 import { emptyState } from '../sdb/state.ts';
 import { LevelGate } from './level-gate.ts';
-import { Liveness } from './liveness.ts';
-import { defaultParameters } from './parameters.ts';
 
-test('a record that is applied but never committed is not announced, and is proposed again', async () => {
-  const proposals: { resolve: () => void; reject: (error: Error) => void }[] = [];
+function stateAt(level: number) {
+  const state = emptyState();
+  applyRecord(state, { kind: 'setFeatureLevel', level });
+  return state;
+}
+
+/** A gate whose proposals are applied at once, and committed by the test. `levels` are those that the dnodes report; 0 is offline. */
+function open(level: number, levels: number[] = []) {
+  const proposals: PromiseWithResolvers<void>[] = [];
+  const checked: number[] = [];
   const sdb = {
-    state: emptyState(),
-    propose: (records: readonly SdbRecord[]) => {
+    state: stateAt(level),
+    propose(records: readonly SdbRecord[]) {
       for (const record of records) applyRecord(sdb.state, record);
-      return new Promise<void>((resolve, reject) => proposals.push({ resolve, reject }));
+      proposals.push(Promise.withResolvers());
+      return proposals.at(-1)!.promise;
     },
   };
-  const liveness = new Liveness({ cluster: defaultParameters, version: '2.1.2.0' });
-  const gate = new LevelGate(
-    { sdb: sdb as unknown as Sdb, logger: silentLogger },
-    { liveness, isAwaitingReports: false },
-  );
+  for (const id of levels.keys()) sdb.state.dnodes.set(id, { id, hasJoined: true } as never);
+  const of = (id: number) => {
+    checked.push(id);
+    return { isOnline: levels[id] !== 0, hasReported: true, featureLevel: levels[id] };
+  };
+  const reports = {
+    liveness: { of },
+    isAwaitingReports: false,
+    settings: { missingRecords: () => [] },
+  };
+  const gate = new LevelGate({ sdb, logger: silentLogger } as never, reports as never);
+  return { gate, sdb, proposals, checked };
+}
+
+test('a record that is applied but never committed is not announced, and is proposed again', async () => {
+  const { gate, sdb, proposals } = open(OLDEST_LEVEL);
   const lost = [gate.committedLevel(), gate.committedLevel()];
   proposals[0]!.reject(new Error('leadership lost'));
-  expect(await Promise.all(lost)).toEqual([35, 35]);
-  sdb.state = emptyState();
+  expect(await Promise.all(lost)).toEqual([OLDEST_LEVEL, OLDEST_LEVEL]);
+  sdb.state = stateAt(OLDEST_LEVEL);
   const kept = [gate.committedLevel(), gate.committedLevel()];
   proposals[1]!.resolve();
   expect(await Promise.all(kept)).toEqual([BUILD_LEVEL, BUILD_LEVEL]);
@@ -35,52 +50,24 @@ test('a record that is applied but never committed is not announced, and is prop
   expect(proposals).toHaveLength(2);
 });
 
-test('leaving the level of 0.2.0 gives root the continuous queries of dropped users', async () => {
-  const state = emptyState();
-  const propose = async (records: readonly SdbRecord[]) => {
-    for (const record of records) applyRecord(state, record);
-  };
-  const login = { salt: new Uint8Array(0), hash: new Uint8Array(0), created: 0 };
-  await propose([{ kind: 'putUser', user: { name: 'ann', privilege: 'writable', ...login } }]);
-  const stream = { db: '', timezone: 'UTC', created: 0, sql: 'select 1', dialect: 3 };
-  const streams = new Map(
-    ['ann', 'dropped', NO_STREAM_OWNER].map((user, uid) => [uid, { ...stream, uid, user }]),
-  );
-  const schemaByUid = new Map([...streams.keys()].map((uid) => [uid, { name: `r${uid}` }]));
-  const db = {
-    name: 'd',
-    streams,
-    schemaByUid,
-    feed: emptyFeed(),
-    alerts: new Map(),
-    transfers: new Map(),
-    views: new Map(),
-  };
-  state.dbs.set('d', db as unknown as DbState);
-  const liveness = new Liveness({ cluster: defaultParameters, version: '2.1.2.0' });
-  const sdb = { state, propose } as unknown as Sdb;
-  await new LevelGate(
-    { sdb, logger: silentLogger },
-    { liveness, isAwaitingReports: false },
-  ).committedLevel();
-  expect([...streams.values()]).toEqual(
-    ['ann', 'root', NO_STREAM_OWNER].map((user, uid) => ({ ...stream, uid, user })),
-  );
+test('older state gets the oldest level at once, whoever is offline, and counts only when committed', async () => {
+  const { gate, sdb, proposals } = open(35, [BUILD_LEVEL, 0]);
+  const lost = gate.migrated();
+  expect([sdb.state.featureLevel, gate.isMigrated]).toEqual([OLDEST_LEVEL, false]);
+  proposals[0]!.reject(new Error('the disk is full'));
+  await expect(lost).rejects.toThrow('the disk is full');
+  expect(gate.isMigrated).toBe(false);
+
+  sdb.state.featureLevel = 35;
+  const kept = Promise.all([gate.migrated(), gate.migrated()]);
+  proposals[1]!.resolve();
+  await kept;
+  expect([gate.isMigrated, await gate.committedLevel()]).toEqual([true, OLDEST_LEVEL]);
+  expect(proposals).toHaveLength(2);
 });
 
 test('during an upgrade, a report checks no dnode after the first old one', async () => {
-  const state = emptyState();
-  applyRecord(state, { kind: 'setFeatureLevel', level: 35 });
-  const dnodes = new Map([1, 2, 3, 4].map((id) => [id, { id, hasJoined: true }]));
-  const checked: number[] = [];
-  const of = (id: number) => {
-    checked.push(id);
-    return { isOnline: true, hasReported: true, featureLevel: id === 1 ? BUILD_LEVEL : 35 };
-  };
-  const gate = new LevelGate(
-    { sdb: { state: { ...state, dnodes } } as unknown as Sdb, logger: silentLogger },
-    { liveness: { of } as unknown as Liveness, isAwaitingReports: false },
-  );
-  expect(await gate.committedLevel()).toBe(35);
-  expect(checked).toEqual([1, 2]);
+  const { gate, checked } = open(OLDEST_LEVEL, [BUILD_LEVEL, OLDEST_LEVEL, OLDEST_LEVEL]);
+  expect(await gate.committedLevel()).toBe(OLDEST_LEVEL);
+  expect(checked).toEqual([0, 1]);
 });

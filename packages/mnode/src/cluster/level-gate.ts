@@ -3,14 +3,14 @@
  * use. See docs/internals/protocols/levels.md.
  */
 import { errorMessageOf } from '@tdnode/common';
-import { BUILD_LEVEL, Level } from '@tdnode/contracts';
+import { BUILD_LEVEL, OLDEST_LEVEL } from '@tdnode/contracts';
+import { migrate, type Migrating } from '../migrations/migrate.ts';
 import { levelInForce } from '../sdb/state.ts';
-import { adoptOrphanedStreams } from '../sdb/stream-owners.ts';
 import type { ClusterContext } from './cluster-context.ts';
 import type { Liveness } from './liveness.ts';
 
 /** What the gate knows of the dnodes. */
-export interface DnodeReports {
+export interface DnodeReports extends Pick<Migrating, 'settings'> {
   readonly liveness: Pick<Liveness, 'of'>;
   /** Whether reports are missing only because the mnode leader is new. */
   readonly isAwaitingReports: boolean;
@@ -18,7 +18,8 @@ export interface DnodeReports {
 
 /**
  * Runs on the mnode leader, which consults it for each status response. It raises the level to the
- * lowest that any dnode reports, and never lowers it.
+ * lowest that any dnode reports, and never lowers it. Older state gets `OLDEST_LEVEL` at once,
+ * whoever is offline, because this build cannot serve below that.
  */
 export class LevelGate {
   readonly #context: Pick<ClusterContext, 'sdb' | 'logger'>;
@@ -28,11 +29,37 @@ export class LevelGate {
    * the new level, but the record may still be rolled back.
    */
   #raising: Promise<number> | undefined;
+  /** This term's first migration, while it is under way or once it has succeeded. */
+  #migration: Promise<void> | undefined;
+  #isMigrated = false;
   #lastLogged = '';
 
   constructor(context: Pick<ClusterContext, 'sdb' | 'logger'>, reports: DnodeReports) {
     this.#context = context;
     this.#reports = reports;
+  }
+
+  /** Whether this term's migration is committed. Until then, the leader does no other work. */
+  get isMigrated(): boolean {
+    return this.#isMigrated;
+  }
+
+  /** Starts a leadership term. */
+  begin(): void {
+    this.#migration = undefined;
+    this.#isMigrated = false;
+  }
+
+  /** Migrates the state, once in each term. After a failure, the next call tries again. */
+  async migrated(): Promise<void> {
+    const migration = (this.#migration ??= this.#migrateTo(OLDEST_LEVEL));
+    try {
+      await migration;
+      this.#isMigrated = this.#migration === migration;
+    } catch (error) {
+      if (this.#migration === migration) this.#migration = undefined;
+      throw error;
+    }
   }
 
   /** Raises the level as far as the dnodes allow, and returns the level that is committed. */
@@ -47,7 +74,7 @@ export class LevelGate {
   }
 
   /**
-   * Returns the highest level that all dnodes support. An offline dnode counts as the base level,
+   * Returns the highest level that all dnodes support. An offline dnode counts as `OLDEST_LEVEL`,
    * because it may come back with an older build. One that has never joined or reported is ignored:
    * it holds no data, and is refused if it is too old. During an upgrade this runs for every report,
    * so it stops at the first dnode that rules out a raise.
@@ -57,7 +84,7 @@ export class LevelGate {
     let supported = BUILD_LEVEL;
     for (const { id, endPoint, hasJoined } of state.dnodes.values()) {
       const { isOnline, hasReported, featureLevel } = this.#reports.liveness.of(id);
-      const level = isOnline && hasReported ? featureLevel : Level.base;
+      const level = isOnline && hasReported ? featureLevel : OLDEST_LEVEL;
       if ((!hasJoined && !hasReported) || level >= supported) continue;
       const isLate = isOnline ? !hasReported : this.#reports.isAwaitingReports;
       const why = isOnline ? `reports level ${level}` : 'is offline';
@@ -77,12 +104,9 @@ export class LevelGate {
    * must not fail the status response; the next report tries again.
    */
   async #raise(level: number): Promise<number> {
-    const { sdb } = this.#context;
-    const before = levelInForce(sdb.state);
-    const leavesBase = before === Level.base && level > before;
-    const migrations = leavesBase ? adoptOrphanedStreams(sdb.state) : [];
+    const before = levelInForce(this.#context.sdb.state);
     try {
-      await sdb.propose([{ kind: 'setFeatureLevel', level }, ...migrations]);
+      await this.#migrateTo(level);
     } catch (error) {
       this.#log(
         'warn',
@@ -90,9 +114,15 @@ export class LevelGate {
       );
       return before;
     }
-    if (level > before)
-      this.#log('info', `feature level ${level} is enabled; older dnodes are refused from now on`);
     return level;
+  }
+
+  async #migrateTo(level: number): Promise<void> {
+    const { sdb } = this.#context;
+    const isRaised = level > levelInForce(sdb.state);
+    await migrate({ sdb, settings: this.#reports.settings }, level);
+    if (isRaised)
+      this.#log('info', `feature level ${level} is enabled; older dnodes are refused from now on`);
   }
 
   #log(level: 'info' | 'warn', text: string): void {

@@ -13,7 +13,6 @@ import type { SdbState } from '../sdb/state.ts';
 import {
   belowLevel,
   foreignCluster,
-  parameterMismatch,
   versionMismatch,
   type Mismatch,
   type OfflineReason,
@@ -91,7 +90,7 @@ const noVnodes: ReadonlyMap<number, VnodeReport> = new Map();
  * Tracks which dnodes are online and what they last reported. Times are passed as arguments, in
  * monotonic ms. A new mnode leader starts empty and is up to date after one `statusInterval`.
  *
- * Only dnodes in the sdb have an entry. A dnode with mismatching parameters, version or ids is
+ * Only dnodes in the sdb have an entry. A dnode with a mismatching version or id is
  * offline however often it reports. The vnode reports of an offline dnode are kept but must not be
  * relied on.
  */
@@ -380,8 +379,7 @@ export class Liveness {
       };
     return (
       versionMismatch(report.version, this.#options.version) ??
-      belowLevel(report.version, state.featureLevel) ??
-      (state.settings ? undefined : parameterMismatch(report.parameters, this.#options.cluster))
+      belowLevel(report.version, state.featureLevel)
     );
   }
 }

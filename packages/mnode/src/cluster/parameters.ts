@@ -14,19 +14,6 @@ export const defaultParameters: ClusterParameters = {
   timezone: 'UTC',
 };
 
-/** In the order in which they are compared; the reasons are what `show dnodes` prints. */
-const reasons = [
-  ['numOfMnodes', 'numOfMnodes not match'],
-  ['balance', 'balance not match'],
-  ['mnodeEqualVnodeNum', 'mnEqualVn not match'],
-  ['offlineThreshold', 'offThreshold not match'],
-  ['statusInterval', 'interval not match'],
-  ['maxTablesPerVnode', 'maxTabPerVn not match'],
-  ['maxVgroupsPerDb', 'maxVgPerDb not match'],
-  ['arbitrator', 'arbitrator not match'],
-  ['timezone', 'timezone not match'],
-] as const satisfies readonly (readonly [keyof ClusterParameters, string])[];
-
 /** The offline reason that `show dnodes` prints. */
 export type OfflineReason =
   | 'status msg timeout'
@@ -35,31 +22,12 @@ export type OfflineReason =
   | 'version not match'
   | 'dnodeId not match'
   | 'clusterId not match'
-  | 'clock not match'
-  | (typeof reasons)[number][1];
+  | 'clock not match';
 
 /** A reason for `show dnodes`, and a log message with both values. */
 export interface Mismatch {
   readonly reason: OfflineReason;
   readonly detail: string;
-}
-
-/**
- * Returns the first setting in which a dnode differs from the leader. This matters only until the
- * settings are stored, since older releases cannot adopt them.
- */
-export function parameterMismatch(
-  reported: ClusterParameters,
-  expected: ClusterParameters,
-): Mismatch | undefined {
-  for (const [name, reason] of reasons) {
-    if (reported[name] === expected[name]) continue;
-    return {
-      reason,
-      detail: `${name} is ${quoted(reported[name])} in its taos.cfg, ${quoted(expected[name])} in the cluster's; make them the same and restart`,
-    };
-  }
-  return undefined;
 }
 
 /** Returns the mismatch for a dnode that belongs to another cluster. */
@@ -68,10 +36,6 @@ export function foreignCluster(endPoint: string, clusterId: string, own: string)
     reason: 'clusterId not match',
     detail: `${endPoint} belongs to cluster ${clusterId}, this one is ${own}: set its firstEp to a dnode of this one and restart it; it then joins if it has no user data, and otherwise its log names that data`,
   };
-}
-
-function quoted(value: string | number): string {
-  return typeof value === 'number' ? String(value) : `'${value}'`;
 }
 
 /**

@@ -9,6 +9,7 @@ import type { DataObject, Undrop } from '@tdnode/sql';
 import { dbByName, done, requireFreeDbName } from '../catalog/databases.ts';
 import { checkTableName, nameTaken, tableExistsError } from '../catalog/tables.ts';
 import { commit, requireDb, stateOf, type Context } from '../context.ts';
+import { withMigration } from '../migrations/returned-state.ts';
 import { undropRemovalRecords } from '../pipes/removals.ts';
 import { undropRollupRecords } from '../rollups/undrop-rollup.ts';
 import type { DbState } from '../sdb/db-state.ts';
@@ -113,7 +114,7 @@ async function bringBack(context: Context, find: FindDropped, returning: Returni
       throw invalidOperation('undrop failed', `${entry.name} has changed meanwhile; try again`);
     requireRestorable(context, db, entry, name);
     children?.requireStillFreeNames();
-    await commit(context, [
+    const committing = commit(context, [
       ...(db === undefined ? [] : abandonRecords(db, [entry])),
       { kind: 'undrop', db: db?.name ?? '', id: entry.id, name },
       ...(db?.droppedRollups.has(entry.id) === true ? undropRollupRecords(db, entry, name) : []),
@@ -122,6 +123,7 @@ async function bringBack(context: Context, find: FindDropped, returning: Returni
         : undropRemovalRecords(context, db, [{ entry, name }])),
       ...undropLossRecords(context, entry, name),
     ]);
+    await (db === undefined ? withMigration(context, committing) : committing);
   };
   await withReopened(context, { db: db ?? closed, vgroups: closed.vgroups }, adopt);
   await sender.catchUp(stateOf(context).dbs.get(db?.name ?? name)?.vgroups ?? []);

@@ -9,7 +9,7 @@
 import { ALL_DATABASES, RIGHTS, allows, grantedRights, mayAccess, tableKey } from '@tdnode/common';
 import type { TableGrant, UserState } from '@tdnode/contracts';
 import { printTableName, type RightsClause } from '@tdnode/sql';
-import { conditionText, hasCondition } from '../catalog/table-grants.ts';
+import { conditionText } from '../catalog/table-grants.ts';
 import { tableMeta } from '../catalog/tables.ts';
 import { stateOf, type Context } from '../context.ts';
 import type { SdbState } from '../sdb/state.ts';
@@ -105,7 +105,7 @@ function addedTables(state: SdbState, grant: TableGrant, clause: RightsClause): 
   }
   if (condition === undefined) return `all of ${name}`;
   const text = conditionText(clause);
-  return hasCondition(grant, text) ? undefined : `${name} also where ${text}`;
+  return grant.condition === text ? undefined : `${name} also where ${text}`;
 }
 
 function bypassesOf(state: SdbState, user: string, origins: RowOrigins): Bypass[] {

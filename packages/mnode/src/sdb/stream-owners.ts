@@ -20,14 +20,11 @@ export function handOverStreams(state: SdbState, user: UserState): SdbRecord[] {
   });
 }
 
-/** Releases up to 0.2.0 ran the queries of dropped users unchecked. Root takes those over. */
-export function adoptOrphanedStreams(state: SdbState): SdbRecord[] {
-  return changeOwners(state, ({ user }) =>
-    user === NO_STREAM_OWNER || state.users.has(user) ? user : ROOT_USER,
-  );
-}
-
-function changeOwners(state: SdbState, ownerOf: (stream: StoredEntry) => string): SdbRecord[] {
+/** Returns the records for the queries to which `ownerOf` gives another owner. */
+export function changeOwners(
+  state: SdbState,
+  ownerOf: (stream: StoredEntry) => string,
+): SdbRecord[] {
   return storedStatements(state).flatMap((entry) => {
     const { kind, db, uid } = entry;
     const user = kind === 'stream' ? ownerOf(entry) : entry.user;

@@ -1,5 +1,5 @@
 import { silentLogger } from '@tdnode/common';
-import { Level, type SdbRecord } from '@tdnode/contracts';
+import { OLDEST_LEVEL, type SdbRecord } from '@tdnode/contracts';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { applyRecord } from '../sdb/apply.ts';
@@ -10,7 +10,7 @@ import { SettingsKeeper } from './settings-keeper.ts';
 /** Three dnodes, the first two with an mnode, and one setting. */
 function clusterWith(name: string) {
   const state = emptyState();
-  state.featureLevel = Level.clusterSettings;
+  state.featureLevel = OLDEST_LEVEL;
   for (const id of [1, 2, 3])
     state.dnodes.set(id, {
       id,
@@ -40,6 +40,7 @@ function clusterWith(name: string) {
         adopt: ({ values }) => void (adopted = values[0]!.value),
       },
     });
+    await propose(keeper.missingRecords(OLDEST_LEVEL));
     await keeper.begin();
     for (const [i, value] of files.entries())
       if (value !== undefined)
@@ -59,7 +60,7 @@ test('a setting follows the files only when all have been edited', async () => {
   expect(await term(1, 'a', 'a', 'a')).toBe('a');
 });
 
-test('the dnodes with an mnode decide a setting that only they used to read', async () => {
+test('the dnodes with an mnode decide a setting that need not match in TDengine', async () => {
   const { term } = clusterWith('backupWal');
   expect(await term(1, '0', '0', '0')).toBe('0');
   expect(await term(1, '1', '0', '1')).toBe('0');
@@ -75,12 +76,6 @@ test.each(['timezone', 'backupWal'])('%s outlasts the dnode whose file had it', 
   expect(await term(2, undefined, 'c', 'c')).toBe('c');
 });
 
-test('nothing is stored while an older release may return', async () => {
-  const { state, term } = clusterWith('timezone');
-  state.featureLevel--;
-  expect([await term(1, 'a', 'a', 'a'), state.settings]).toEqual([undefined, undefined]);
-});
-
 test('an upgraded cluster keeps the earlier results for PostgreSQL, whatever the default', async () => {
   const { term } = clusterWith('postgresResults');
   expect(await term(1, 'postgres', 'postgres', 'postgres')).toBe('0.3');
@@ -94,6 +89,5 @@ test('an upgraded cluster starts without automatic splits', async () => {
 
 test('no file decides a default for clients', async () => {
   const { state, term } = clusterWith('sqlDialect');
-  state.featureLevel = Level.clientDefaults;
   expect([await term(1, '3', '3', '3'), state.settings]).toEqual([undefined, undefined]);
 });

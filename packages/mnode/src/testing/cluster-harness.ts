@@ -47,9 +47,14 @@ export class ClusterHarness {
     this.#config = config;
   }
 
-  /** Opens a cluster that consists of `h1:6030`. */
-  static async open(seed = 1, config: Partial<MnodeConfig> = {}): Promise<ClusterHarness> {
+  /** Opens a cluster that consists of `h1:6030`. `version` is what that dnode reports. */
+  static async open(
+    seed = 1,
+    config: Partial<MnodeConfig> = {},
+    version?: string,
+  ): Promise<ClusterHarness> {
     const harness = new ClusterHarness(seed, { ...defaultMnodeConfig, ...config });
+    harness.first.version = version ?? harness.first.version;
     await harness.restartMnode();
     harness.first.dnodeId = 1;
     harness.first.clusterId = harness.mnode.clusterId;

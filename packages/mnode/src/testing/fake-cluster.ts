@@ -17,6 +17,7 @@ import {
 } from '@tdnode/common';
 import {
   optionsHash,
+  versionWithLevel,
   type ClusterParameters,
   type DnodeCommands,
   type DiskReport,
@@ -70,7 +71,7 @@ export class FakeDnode {
   /** Set if damage has put all its vnodes out of service. */
   damage: string | undefined;
   role: 0 | 1 | 2 = 0;
-  version = '2.1.2.0';
+  version = versionWithLevel('2.1.2.0');
   load: HostLoad = { cpu: 0, memory: 0, disk: 0, bandwidth: 0 };
   disks: readonly DiskReport[] = [];
   capacity: StatusReport['capacity'];

@@ -8,7 +8,7 @@ import type { PlanEnvironment } from '../types/metadata.ts';
 import type { Demand } from './demand.ts';
 import type { ExplicitSelect, Visibility } from './explicit-select.ts';
 import type { PlanReuse } from './plan-reuse.ts';
-import type { FormerlyNamed, Scope } from './scope.ts';
+import type { Scope } from './scope.ts';
 import type { SubqueryValues } from './subquery-values.ts';
 
 /** The state for binding one statement. */
@@ -22,6 +22,8 @@ export interface BindContext {
   /** Undefined if the plan only describes the result, and will not run. */
   readonly subqueryValues: SubqueryValues | undefined;
   readonly sources: Sources;
+  /** The names of the pivots' columns that had to be cut. */
+  readonly cutNames: Set<string>;
   /** The scopes of the selects around the subquery that is being bound. */
   readonly enclosing: readonly Scope[];
   /**
@@ -189,7 +191,7 @@ export interface FilledGroups {
 }
 
 /** One column of a query's result. */
-export interface ResultField extends FormerlyNamed {
+export interface ResultField {
   readonly field: Field;
   readonly name: string;
   readonly visibility: Visibility;

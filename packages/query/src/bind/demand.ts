@@ -5,7 +5,6 @@
 import { SqlType, countWork } from '@tdnode/common';
 import { expressionsOf, someExpression } from '@tdnode/sql';
 import type { Expression, FromItem, SelectBranch, SelectStatement } from '@tdnode/sql';
-import type { FormerlyNamed } from './scope.ts';
 import { callsOf, isAggregated, ordinalOf } from './syntax.ts';
 
 /** Tells whether a column is needed, by its name in lower case. Undefined means that all are. */
@@ -95,9 +94,4 @@ function namesIn(expressions: readonly Expression[]): Set<string> {
   };
   for (const expression of expressions) someExpression(expression, visit);
   return names;
-}
-
-/** Whether a query's column is needed under its former name. */
-export function isFormerlyDemanded(demand: Demand, { formerName }: FormerlyNamed): boolean {
-  return formerName !== undefined && demand?.(formerName.toLowerCase()) === true;
 }

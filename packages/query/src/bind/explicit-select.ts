@@ -5,7 +5,6 @@
 import { invalidOperation } from '@tdnode/common';
 import type { Expression, LimitClause, OrderItem, SelectBranch, SelectItem } from '@tdnode/sql';
 import type { RowLimit } from '../types/metadata.ts';
-import type { FormerlyNamed } from './scope.ts';
 
 /**
  * `listed`: the column is in the select list. The others were added by the dialect, so ordinals in
@@ -15,7 +14,7 @@ import type { FormerlyNamed } from './scope.ts';
 export type Visibility = 'listed' | 'added' | 'weak' | 'nameless';
 
 /** One column of the result: `*` and `last(a, b)` are expanded. */
-export interface ExplicitItem extends SelectItem, FormerlyNamed {
+export interface ExplicitItem extends SelectItem {
   readonly name: string;
   readonly visibility: Visibility;
   readonly isComputed: boolean;

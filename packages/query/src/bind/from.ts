@@ -11,7 +11,7 @@ import type { Listing, PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import type { BindContext, BoundQuery, ResultField } from './context.ts';
 import { isDemanded, type Demand } from './demand.ts';
 import { shownAsDouble, withExactColumns } from './exact-integers.ts';
-import { addFormerNames, Scope } from './scope.ts';
+import { Scope } from './scope.ts';
 import type { ScopeColumn, ScopeMember } from './scope.ts';
 import { withStorageTypes } from './storage-types.ts';
 
@@ -194,9 +194,8 @@ export function resultMember(
 ): ScopeMember {
   const time = firstTimeOf(node);
   const timeAt = columns.findIndex(({ field }) => field === time);
-  const star = columns.map(({ name, formerName, visibility }, i): ScopeColumn => ({
+  const star = columns.map(({ name, visibility }, i): ScopeColumn => ({
     name: visibility === 'nameless' ? '' : name,
-    formerName,
     expr: values[i]!,
     role: i === timeAt ? 'time' : 'column',
   }));
@@ -208,7 +207,6 @@ export function resultMember(
   // Unquoted names are lowercased, so a column is also found by its lowercase name.
   const names = new Map(byRank.map((column) => [column.name.toLowerCase(), column]));
   for (const column of byRank) names.set(column.name, column);
-  addFormerNames(names, star);
   names.delete('_c0');
   if (timeAt >= 0) nameTime(names, star[timeAt]!);
   return { qualifier, names, star };

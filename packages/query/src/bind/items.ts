@@ -5,10 +5,10 @@
 import { SCHEMALESS_TIME, invalidOperation } from '@tdnode/common';
 import { asLiterals, printExpression, someExpression } from '@tdnode/sql';
 import type { Call, Expression, SelectBranch, SelectItem, Star } from '@tdnode/sql';
-import { isDemanded, isFormerlyDemanded, type Demand } from './demand.ts';
+import { isDemanded, type Demand } from './demand.ts';
 import type { ExplicitItem, ExplicitSelect } from './explicit-select.ts';
 import { bareInvalid } from './refuse.ts';
-import type { FormerlyNamed, Scope, ScopeColumn } from './scope.ts';
+import type { Scope, ScopeColumn } from './scope.ts';
 import {
   bareName,
   definitionOf,
@@ -100,11 +100,7 @@ export function itemOfKey(
 
 function expandStar(item: SelectItem, star: Star, scope: Scope, demand: Demand): ExplicitItem[] {
   return starOf(star, scope)
-    .filter(
-      (column, at) =>
-        isDemanded(demand, shortened(column.name), column.expr.type, at) ||
-        isFormerlyDemanded(demand, column),
-    )
+    .filter((column, at) => isDemanded(demand, shortened(column.name), column.expr.type, at))
     .map((column) => explicit(item, scope.pin(column, item), column.name, column.role === 'tag'));
 }
 
@@ -120,8 +116,7 @@ function expand(
   if (expression.kind === 'call' && expression.name === 'cols' && expression.args.length > 1)
     return expandCols(item, expression, scope);
   const column = scope.find(expression);
-  const own =
-    column === undefined || column.role === 'tbname' ? text : nameAsWritten(column, expression);
+  const own = column === undefined || column.role === 'tbname' ? text : column.name;
   const isTs = expression.kind === 'column' && expression.name === SCHEMALESS_TIME;
   const name = alias ?? (isTs ? SCHEMALESS_TIME : own);
   return [
@@ -132,12 +127,6 @@ function expand(
       column === undefined ? isComputed(expression, isGrouped) : column.role === 'tag',
     ),
   ];
-}
-
-/** A column's name in the result. If it is selected by its former name, it keeps that name. */
-function nameAsWritten({ name, formerName }: ScopeColumn, reference: Expression): string {
-  if (formerName === undefined || reference.kind !== 'column') return name;
-  return reference.name.toLowerCase() === formerName.toLowerCase() ? formerName : name;
 }
 
 function starOf(expression: Star, scope: Scope): readonly ScopeColumn[] {
@@ -227,17 +216,16 @@ function isComputed(expression: Expression, isGrouped: boolean): boolean {
 }
 
 function explicit(
-  item: SelectItem & FormerlyNamed,
+  item: SelectItem,
   expression: Expression,
   name: string,
   computed: boolean,
 ): ExplicitItem {
-  const { alias, text, formerName, start, end } = item;
+  const { alias, text, start, end } = item;
   return {
     expression,
     alias,
     text,
-    formerName,
     start,
     end,
     name: shortened(name),

@@ -1,8 +1,6 @@
 /**
  * The names of a pivot's columns. One that is too long loses its middle, since paths such as
  * `Plant1.Line4.….Temperature` differ near their end, and the alias of an aggregate follows that.
- *
- * Release 0.6.0 cut off the end instead. Stored statements may have such a name, so it still finds its column.
  */
 import { countWork } from '@tdnode/common';
 import { NAME_BYTES_MAX, shortened } from './items.ts';
@@ -19,10 +17,8 @@ const CONTEXT_BYTES = 8;
 
 export interface ColumnName {
   readonly name: string;
-  /**
-   * Set if the name is cut: the name that release 0.6.0 gave the column, by cutting off the end.
-   */
-  readonly formerName: string | undefined;
+  /** Set if the name is cut: what it would be if it had lost its end instead. */
+  readonly cutAtEnd: string | undefined;
 }
 
 /** What the columns are named after. */
@@ -41,19 +37,19 @@ export function pivotNames({ keys, headings, aggregates }: NameParts): ColumnNam
     for (const aggregate of aggregates)
       columns.push(aggregate === undefined ? [...values] : [...values, aggregate]);
   const unique = new UniqueNames();
-  const formerNames = columns.map((parts) => {
+  const allCutAtEnd = columns.map((parts) => {
     const wanted = parts.map((part) => shortened(part)).join('_');
     return unique.add((spareBytes) => shortened(wanted, spareBytes));
   });
-  const isWhole = columns.map((parts, at) => formerNames[at]!.startsWith(parts.join('_')));
-  if (isWhole.every(Boolean)) return formerNames.map((name) => ({ name, formerName: undefined }));
+  const isWhole = columns.map((parts, at) => allCutAtEnd[at]!.startsWith(parts.join('_')));
+  if (isWhole.every(Boolean)) return allCutAtEnd.map((name) => ({ name, cutAtEnd: undefined }));
 
   const cut = [...cutApart(keys, NAME_BYTES_MAX), ...cutCells(headings, aggregates)];
-  return formerNames.map((formerName, at) => {
-    if (isWhole[at]!) return { name: formerName, formerName: undefined };
-    // The former names stay reserved, so that no new name equals another column's former name.
+  return allCutAtEnd.map((cutAtEnd, at) => {
+    if (isWhole[at]!) return { name: cutAtEnd, cutAtEnd: undefined };
+    // These stay reserved, so that a statement can be migrated from one kind of name to the other.
     const name = unique.add((spareBytes) => withoutMiddle(cut[at]!, NAME_BYTES_MAX - spareBytes));
-    return { name, formerName };
+    return { name, cutAtEnd };
   });
 }
 
@@ -146,8 +142,11 @@ class UniqueNames {
 }
 
 /** The warning for a select whose result has columns with cut names; undefined if it has none. */
-export function cutNamesWarning(columns: readonly Partial<ColumnName>[]): string | undefined {
-  const cut = columns.find(({ formerName }) => formerName !== undefined);
+export function cutNamesWarning(
+  columns: readonly { readonly name: string }[],
+  cutNames: ReadonlySet<string>,
+): string | undefined {
+  const cut = columns.find(({ name }) => cutNames.has(name));
   if (cut === undefined) return undefined;
   return `the pivot has cut column names to ${NAME_BYTES_MAX} bytes, as in ${cut.name}; to choose them, list the values with aliases, or pivot on a shorter part of the values`;
 }

@@ -15,8 +15,8 @@ import { literalText } from '../scalar/literals.ts';
 import { spellingOf } from './comparison.ts';
 import { plainSite, type BindContext } from './context.ts';
 import { bindExpression } from './expression.ts';
-import { pivotNames } from './pivot-names.ts';
-import type { FormerlyNamed, Scope, ScopeColumn } from './scope.ts';
+import { pivotNames, type ColumnName } from './pivot-names.ts';
+import type { Scope, ScopeColumn } from './scope.ts';
 import { both, definitionOf, hasAggregate, mentionsColumns, nullTest } from './syntax.ts';
 
 /** This is the greatest number of items in any select. */
@@ -61,20 +61,46 @@ export function selectOfPivot(
       ({ expression, alias }) => alias ?? scope.find(expression)?.name ?? textOf(expression),
     ),
     headings: headings.map((heading) => heading.names),
-    aggregates: aggregates.map(({ expression, alias }) =>
-      aggregates.length === 1 ? alias : (alias ?? textOf(expression)),
-    ),
+    aggregates: aggregateNames(pivot),
   });
+  for (const { name, cutAtEnd } of names) if (cutAtEnd !== undefined) context.cutNames.add(name);
   const groupBy = keys.map(({ expression }) => expression);
   const cells = headings.flatMap(({ condition }) =>
     aggregates.map(({ expression }) => withCondition(expression, condition)),
   );
-  const items = [...groupBy, ...cells].map((expression, at): SelectItem & FormerlyNamed => {
-    const { name, formerName } = names[at]!;
+  const items = [...groupBy, ...cells].map((expression, at): SelectItem => {
+    const { name } = names[at]!;
     const { start, end } = expression;
-    return { expression, alias: name, text: name, formerName, start, end };
+    return { expression, alias: name, text: name, start, end };
   });
   return { ...branch, items, groupBy };
+}
+
+/** The names of a pivot's columns, from its text alone. They lack keys that it does not list. */
+export function writtenPivotNames(pivot: PivotClause): ColumnName[] {
+  const count = pivot.lists.reduce((product, { values }) => product * values.length, 1);
+  // Such a pivot cannot run.
+  if (count === 0 || count * pivot.aggregates.length > MAX_PIVOT_COLUMNS) return [];
+  const headings = pivot.lists.reduce(
+    (firsts: string[][], { values }) =>
+      firsts.flatMap((first) => values.map((value) => [...first, headingName(value)])),
+    [[]],
+  );
+  const keys = pivot.keys.map(
+    ({ expression, alias }) =>
+      alias ?? (expression.kind === 'column' ? expression.name : textOf(expression)),
+  );
+  return pivotNames({ keys, headings, aggregates: aggregateNames(pivot) });
+}
+
+function aggregateNames({ aggregates }: PivotClause): (string | undefined)[] {
+  return aggregates.map(({ expression, alias }) =>
+    aggregates.length === 1 ? alias : (alias ?? textOf(expression)),
+  );
+}
+
+function headingName({ expression, alias }: PivotItem): string {
+  return (alias ?? nameOfValue(expression)) || "''";
 }
 
 function textOf(expression: Expression): string {
@@ -132,14 +158,14 @@ function headingsOf(
   context: BindContext,
 ): Heading[] {
   return (query === undefined ? values : valuesOf(query, scope, context)).map((item) => {
-    const { expression: value, alias } = item;
+    const value = item.expression;
     const { start, end } = value;
     if (query === undefined) checkValue(item);
     const condition: Expression =
       value.kind === 'null'
         ? nullTest(subject, false)
         : { kind: 'binary', op: '=', left: subject, right: value, start, end };
-    return { names: [(alias ?? nameOfValue(value)) || "''"], condition };
+    return { names: [headingName(item)], condition };
   });
 }
 

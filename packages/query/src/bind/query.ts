@@ -59,6 +59,7 @@ export function bindContext(
     reuse,
     subqueryValues,
     sources: new SourceQueries(environment),
+    cutNames: new Set(),
     enclosing,
     bindQuery(select, outer, ofStars) {
       if (outer !== undefined) enclosing.push(outer);

@@ -12,15 +12,8 @@ import type { Expr } from '../logical/expr.ts';
 import type { Source } from '../logical/nodes.ts';
 import type { PlanTable } from '../types/metadata.ts';
 
-/**
- * A pivot's column whose name is cut can also be found by its former name; see `pivot-names.ts`.
- */
-export interface FormerlyNamed {
-  readonly formerName?: string | undefined;
-}
-
 /** A column as a select sees it. The `time` of a subquery is its first timestamp column. */
-export interface ScopeColumn extends FormerlyNamed {
+export interface ScopeColumn {
   readonly name: string;
   readonly expr: Expr;
   readonly role: Source['kind'];
@@ -269,17 +262,4 @@ export function isTagOrName(column: ScopeColumn | undefined): boolean {
 /** Whether the expression is a reference that `Scope.pin` made. */
 export function isPinned(expression: Expression): boolean {
   return expression.kind === 'column' && expression.name.startsWith(PINNED);
-}
-
-/** Lets a member's columns be found by their former names too, unless another column has such a name. */
-export function addFormerNames(
-  names: Map<string, ScopeColumn>,
-  star: readonly ScopeColumn[],
-): void {
-  for (const column of star) {
-    const { formerName } = column;
-    if (formerName === undefined) continue;
-    for (const name of [formerName, formerName.toLowerCase()])
-      if (!names.has(name)) names.set(name, column);
-  }
 }

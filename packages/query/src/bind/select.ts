@@ -419,13 +419,10 @@ function distinctOf(
 }
 
 function resultField(item: ExplicitItem, expr: Expr, site: Site): ResultField {
-  const { name, alias, visibility, isComputed, expression } = item;
-  const source = alias === undefined ? site.scope.find(expression) : item;
-  const formerName = source?.name === name ? source.formerName : undefined;
+  const { name, visibility, isComputed, expression } = item;
   return {
     field: newField(name, expr, meaningAt({ written: expression, value: expr }, site)),
     name,
-    formerName,
     visibility,
     isComputed: isComputed && expr.type === SqlType.DOUBLE,
   };

@@ -2,13 +2,7 @@ import type { FromItem, FromSelect, SelectBranch, SelectStatement } from '@tdnod
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import type { BindContext, BoundQuery, Sources } from './context.ts';
 import { copyQuery } from './copy-query.ts';
-import {
-  demandOfStars,
-  hasOptionalStars,
-  isDemanded,
-  isFormerlyDemanded,
-  type Demand,
-} from './demand.ts';
+import { demandOfStars, hasOptionalStars, isDemanded, type Demand } from './demand.ts';
 
 /**
  * Binds the subqueries, views and common table expressions of one statement's `from` clauses. Each is
@@ -35,9 +29,7 @@ export class SourceQueries implements Sources {
     if (ofStars === undefined) this.#bound.set(select, query);
     const columns = query.columns.filter(
       (column, at) =>
-        at < (names?.length ?? 0) ||
-        isDemanded(demand, column.name, column.field.type, at) ||
-        isFormerlyDemanded(demand, column),
+        at < (names?.length ?? 0) || isDemanded(demand, column.name, column.field.type, at),
     );
     const narrow = { ...query, columns };
     return known === undefined ? narrow : copyQuery(narrow, context.exprs);

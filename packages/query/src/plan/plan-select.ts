@@ -98,7 +98,7 @@ function* stepsOf(
   const query = isWritten ? withExactColumns(typed) : typed;
   const columns = query.columns.map(planColumnOf);
   const fields = query.columns.map(({ field }) => field);
-  const warning = cutNamesWarning(query.columns);
+  const warning = cutNamesWarning(query.columns, context.cutNames);
   const common = { columns, precision, memoryBudgetBytes, ...(warning && { warning }) };
   const { node } = query;
   if (node.kind !== 'set' || node.operator !== 'union') {

@@ -2,9 +2,9 @@ import { decode, encode, levelNotReached, malformed } from '@tdnode/codec';
 import { ErrorCode, TaosError, scaledTimeoutMs, type Clock } from '@tdnode/common';
 import {
   BUILD_LEVEL,
-  Level,
   MAX_SMALL_BYTES,
   NetworkError,
+  OLDEST_LEVEL,
   errorOf,
   failureShape,
   type AnyCall,
@@ -44,7 +44,7 @@ export interface RpcClientOptions {
   readonly clock: Clock;
   readonly tls?: ClientTls | undefined;
   readonly route?: Route | undefined;
-  /** The cluster's feature level, above which nothing is sent. Omitted: the base level. */
+  /** The cluster's feature level, above which nothing is sent. Omitted: `OLDEST_LEVEL`. */
   readonly level?: () => number;
   /** `electionTimeout` of taos.cfg, with which deadlines grow; omitted: its default. */
   readonly electionTimeoutMs?: number | undefined;
@@ -95,7 +95,7 @@ export class RpcClient implements CallClient {
     clock,
     tls,
     route,
-    level = () => Level.base,
+    level = () => OLDEST_LEVEL,
     electionTimeoutMs,
   }: RpcClientOptions) {
     this.#level = level;

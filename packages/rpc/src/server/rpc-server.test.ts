@@ -5,7 +5,7 @@ import { connect, type AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { blob, encode, struct, text, type Shape } from '@tdnode/codec';
 import { TaosError, type Logger } from '@tdnode/common';
-import { NetworkError, RedirectError, call, stream } from '@tdnode/contracts';
+import { BUILD_LEVEL, NetworkError, RedirectError, call, stream } from '@tdnode/contracts';
 import { ManualClock } from '@tdnode/testkit';
 import { afterEach, expect, test, vi } from 'vitest';
 import { TEST_KEY, listeningServer, newClient, type NodeSettings } from '../../test/nodes.ts';
@@ -190,6 +190,7 @@ function sendTampered(
     'POST /rpc/test.echo HTTP/1.1',
     'host: x',
     `x-td-protocol: ${PROTOCOL_VERSION}`,
+    `x-td-level: ${BUILD_LEVEL}`,
     ...Object.entries(headers).map(([name, value]) => `${name}: ${value}`),
     `content-length: ${body.length}`,
   ];
@@ -579,4 +580,10 @@ test('idle connections of one address do not lock out other addresses', async ()
   other.end('POST /rpc/test.echo HTTP/1.1\r\nhost: x\r\ncontent-length: 0\r\n\r\n');
   expect((await buffer(other)).toString('latin1')).toContain('HTTP/1.1 426');
   for (const socket of crowd) socket.destroy();
+});
+
+test('a caller of a release before 0.7.0 is refused', async () => {
+  const endPoint = await serve((server) => server.handle(echo, async () => ({ word: '' })));
+  expect(await sendTampered(endPoint, (lines) => (lines[3] = 'x-td-level: 39'))).toContain('426');
+  expect(await sendTampered(endPoint, (lines) => (lines[3] = 'x-td-level: 40'))).toContain('200');
 });

@@ -12,6 +12,8 @@ import {
 } from '@tdnode/common';
 import {
   Level,
+  OLDEST_LEVEL,
+  OLDEST_RELEASE,
   RedirectError,
   failureOf,
   failureShape,
@@ -279,6 +281,7 @@ export class RpcServer implements CallServer {
         });
       }
       auth.admit(caller, entry.call.cluster === 'any' ? 'any' : 'same');
+      if (entry.call.cluster !== 'any') refuseOldCaller(request, caller);
       this.#openCalls.set(response, { from: caller.from, isStream: isStream(entry.call) });
       const body = await readBody(request, entry.call.maxBytes);
       if (!constantTimeEquals(hashOf(body), String(request.headers['x-td-body']))) {
@@ -444,6 +447,14 @@ function checkRequest<E extends Pick<Entry, 'call'>>(
     });
   throw new TaosError(ErrorCode.RPC_INVALID_VERSION, undefined, {
     detail: `the calling dnode uses protocol ${String(version)}, this one ${PROTOCOL_VERSION}: run the same version on all dnodes`,
+  });
+}
+
+/** Such a dnode may only report its status, and so learn why it is refused. */
+function refuseOldCaller({ headers }: IncomingMessage, { from }: Caller): void {
+  if (levelIn(headers[LEVEL_HEADER]) >= OLDEST_LEVEL) return;
+  throw new TaosError(ErrorCode.RPC_INVALID_VERSION, undefined, {
+    detail: `${from} runs a release before ${OLDEST_RELEASE}: install the same version as the other dnodes`,
   });
 }
 

@@ -1,10 +1,10 @@
 /** Tests calls between builds with different feature levels. */
 import { advisory, count, since, string, struct } from '@tdnode/codec';
-import { Level, call } from '@tdnode/contracts';
+import { BUILD_LEVEL, OLDEST_LEVEL, call } from '@tdnode/contracts';
 import { expect, onTestFinished, test } from 'vitest';
 import { listeningServer, newClient } from '../../test/nodes.ts';
 
-const NEXT = Level.declaredCalls;
+const NEXT = BUILD_LEVEL;
 const plain = struct({ word: string });
 const oldEcho = call({ name: 'test.echo', request: plain, response: plain, isIdempotent: true });
 const newEcho = call({
@@ -29,18 +29,22 @@ test('at the new level all fields are sent', async () => {
 });
 
 test('below the new level, an old server understands a new client, which omits advisory fields', async () => {
-  expect(await ask(oldEcho, Level.base, newEcho, { word: 'a', hint: 'h' })).toEqual({ word: 'a' });
+  expect(await ask(oldEcho, OLDEST_LEVEL, newEcho, { word: 'a', hint: 'h' })).toEqual({
+    word: 'a',
+  });
 });
 
 test('a new server understands a client that has not learnt of the level yet', async () => {
-  expect(await ask(newEcho, Level.base, newEcho, { word: 'a', hint: 'h' })).toEqual({ word: 'a' });
+  expect(await ask(newEcho, OLDEST_LEVEL, newEcho, { word: 'a', hint: 'h' })).toEqual({
+    word: 'a',
+  });
 });
 
 test.each([
   ['a field', newEcho, { word: 'a', times: 2 }],
   ['a call', call({ ...oldEcho, since: NEXT }), { word: 'a' }],
 ])('%s of a level that the cluster has not reached is refused', async (_what, sent, request) => {
-  await expect(ask(sent, Level.base, sent, request)).rejects.toMatchObject({
+  await expect(ask(sent, OLDEST_LEVEL, sent, request)).rejects.toMatchObject({
     detail: expect.stringContaining(`needs feature level ${NEXT}`),
   });
 });

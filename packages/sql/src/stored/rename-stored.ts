@@ -1,11 +1,11 @@
 import type { TableName } from '../ast/name.ts';
 import { objectsIn } from '../ast/objects-in.ts';
 import type { ColumnReference, FromTable, Star } from '../ast/query.ts';
-import type { Span } from '../ast/span.ts';
 import type { CreatePipe } from '../ast/transfer.ts';
 import { printName, printTableName } from '../printer/name.ts';
 import { printStatement } from '../printer/statement.ts';
 import { parseStored, type StoredText } from './parse-stored.ts';
+import { replaceSpans } from './replace-spans.ts';
 
 /** Gives the new name of a database or, with `table`, of one of its tables. */
 export type Renamer = (db: string, table?: string) => string;
@@ -54,7 +54,7 @@ export function renameStored(stored: StoredText, rename: Renamer): string {
     const [only] = hasFrom ? [] : nodes.filter((one) => one.kind === 'tableName');
     return only && moved(only.db, only.name) && column;
   };
-  return replaced(stored.sql, nodes, textOf);
+  return replaceSpans(stored.sql, nodes, textOf);
 }
 
 /** The database in the target keeps its name. */
@@ -73,22 +73,4 @@ function renamePipe(pipe: CreatePipe, { sql, sessionDb }: StoredText, rename: Re
 
 function isNaming(node: object): node is NamingNode {
   return 'kind' in node && ['table', 'tableName', 'column', 'star'].includes(String(node.kind));
-}
-
-function replaced<Node extends Span>(
-  sql: string,
-  nodes: readonly Node[],
-  textOf: (node: Node) => string | undefined,
-): string {
-  let [result, at] = ['', 0];
-  for (const node of nodes.toSorted((a, b) => a.start - b.start)) {
-    const text = textOf(node);
-    if (text === undefined || node.start < at) continue;
-    // A quoted name needs no space around it, but its replacement may.
-    const before = /\w/.test(sql.charAt(node.start - 1)) ? ' ' : '';
-    const after = /\w/.test(sql.charAt(node.end)) ? ' ' : '';
-    result += sql.slice(at, node.start) + before + text + after;
-    at = node.end;
-  }
-  return result + sql.slice(at);
 }

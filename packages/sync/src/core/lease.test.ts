@@ -10,8 +10,6 @@ const ELECTION_TICKS = 20;
 class SlowGroup {
   readonly model: Model;
   delayTicks = 0;
-  /** Whether the peers respond without pledges, as releases up to 0.4.0 do. */
-  hasOlderPeers = false;
   readonly #delayed: { readonly dueTick: number; readonly message: Message }[] = [];
   #tick = 0;
 
@@ -53,9 +51,7 @@ class SlowGroup {
       }
     }
     while ((this.#delayed[0]?.dueTick ?? Infinity) <= this.#tick) {
-      const sent = this.#delayed.shift()!.message;
-      const isOlder = this.hasOlderPeers && sent.kind === 'heartbeatAck';
-      const message = isOlder ? { ...sent, pledge: undefined } : sent;
+      const { message } = this.#delayed.shift()!;
       model.replica(1).step({ kind: 'message', message });
     }
   }
@@ -96,13 +92,6 @@ test('it is short again when the delay is over, and so is a failover', () => {
   group.delayTicks = 0;
   group.run(60);
   expect(group.leaseTicks).toBeOneOf([3, 4]);
-});
-
-test('peers of an older release renew it', () => {
-  const group = new SlowGroup();
-  group.hasOlderPeers = true;
-  group.slowDown(8);
-  group.run(30, () => expect(group.leaseTicks).toBeOneOf([3, 4]));
 });
 
 test('an arbitrator keeps its pledge after its connection to the leader breaks', () => {

@@ -27,8 +27,6 @@ export class PeerLease {
   endTick = -Infinity;
   /** The longest recent time from a heartbeat to its response. */
   #delayTicks = 0;
-  /** Whether the peer is of a release that gives no pledges. */
-  #isOlderRelease = false;
 
   /** The pledge to ask for now. It includes the peer's delay, so a slow network leaves no gaps. */
   request(nowTick: number, { tickMs, heartbeatTicks }: Timing): Pledge {
@@ -37,12 +35,7 @@ export class PeerLease {
   }
 
   onHeartbeatAck(pledge: Pledge | undefined, nowTick: number, timing: Timing): void {
-    this.#isOlderRelease = pledge === undefined;
-    if (pledge === undefined) {
-      this.onUndatedResponse(nowTick, timing);
-      return;
-    }
-    if (pledge.durationMs === 0) return;
+    if (pledge === undefined || pledge.durationMs === 0) return;
     const delayTicks = Math.min(nowTick - pledge.sentTick, timing.electionTicks);
     this.#delayTicks = Math.max(delayTicks, DELAY_DECAY * this.#delayTicks);
     this.#extend(pledge.sentTick + pledge.durationMs / timing.tickMs, timing);
@@ -51,12 +44,9 @@ export class PeerLease {
   /**
    * Handles a response that does not say when its request was sent. It counts as sent at the
    * election, the earliest possible time, which lets a new leader read before its first heartbeat.
-   * Peers of an older release never give the time, so their responses count from their arrival;
-   * otherwise reads would stop during an upgrade.
    */
-  onUndatedResponse(nowTick: number, timing: Timing): void {
-    const sentTick = this.#isOlderRelease ? nowTick : 0;
-    this.#extend(sentTick + MIN_PLEDGE_HEARTBEATS * timing.heartbeatTicks, timing);
+  onUndatedResponse(timing: Timing): void {
+    this.#extend(MIN_PLEDGE_HEARTBEATS * timing.heartbeatTicks, timing);
   }
 
   #extend(pledgeEndTick: number, { heartbeatTicks }: Timing): void {

@@ -94,7 +94,7 @@ export function onAppendAck(state: CoreState, leading: LeaderState, message: App
   const follower = leading.followers.get(message.from);
   if (follower === undefined) return;
   follower.onResponse();
-  follower.lease.onUndatedResponse(leading.elapsedTicks, state.settings);
+  follower.lease.onUndatedResponse(state.settings);
   if (message.isRefused) onRejection(state, follower, message);
   else
     follower.recordAccepted(

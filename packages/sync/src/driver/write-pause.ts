@@ -1,10 +1,7 @@
 import { ByteWriter, type Clock } from '@tdnode/common';
 import { KIND_OFFSET } from './frames.ts';
 
-/**
- * The kind of a pause frame. It lies in the range of snapshot frames, because earlier releases
- * ignore unknown kinds in that range.
- */
+/** The kind of a pause frame. It lies in the range of snapshot frames. */
 const PAUSE_KIND = 72;
 
 /**

@@ -24,7 +24,7 @@ export interface HeartbeatAck extends Envelope {
   readonly inSync: InSyncSet;
   /**
    * Set while the follower's disk takes no more rows. It takes the first byte of the frame's
-   * padding, which older releases ignore, so it needs no feature level.
+   * padding.
    */
   readonly isFull?: true;
   /** The pledge that the sender gives to the leader. */

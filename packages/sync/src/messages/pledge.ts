@@ -3,8 +3,7 @@ import type { ByteReader, ByteWriter } from '@tdnode/common';
 /**
  * A voter's pledge not to elect another leader for some time, on which the leader's lease rests
  * (`core/lease.ts`). A heartbeat asks for a pledge, and the response gives it. The pledge is
- * encoded after the message's padding, where releases up to 0.4.0 stop reading, so it needs no
- * feature level.
+ * encoded after the message's padding.
  */
 export interface Pledge {
   /** When the heartbeat was sent, in the leader's ticks. The response echoes it. */
@@ -13,7 +12,7 @@ export interface Pledge {
   readonly durationMs: number;
 }
 
-/** Asks for nothing, or gives nothing. A message without any pledge is from an older release. */
+/** Asks for nothing, or gives nothing. A message without a pledge counts as the same. */
 export const EMPTY_PLEDGE: Pledge = { sentTick: 0, durationMs: 0 };
 
 const PLEDGE_BYTES = 16;

@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import {
   ConnectionLimiter,
+  LEVEL_HEADER,
   hostOf,
   interceptConnections,
   socketsWithin,
@@ -17,6 +18,7 @@ import {
 import type { WebSocket, WebSocketServer } from 'ws';
 import { PROTOCOL_VERSION } from '../messages/version.ts';
 import { MAX_MESSAGE_BYTES, MAX_SOCKETS, SHARE_OF_FILES } from './limits.ts';
+import { levelOfPeer, type PeerLevels } from './peer-levels.ts';
 import { readPreamble, type Preamble } from './preamble.ts';
 
 /**
@@ -64,6 +66,7 @@ export interface AcceptorOptions {
   readonly refusalOfUnproved:
     | ((claimed: Pick<SyncCaller, 'endPoint' | 'clusterId'>) => string | undefined)
     | undefined;
+  readonly levels?: PeerLevels | undefined;
   readonly onConnection: (caller: SyncCaller, socket: WebSocket, raw: Socket) => void;
   /** Called when a connection is refused. */
   readonly onRefused: (address: string, reason: string) => void;
@@ -127,7 +130,9 @@ export class Acceptor {
       maxPayload: MAX_MESSAGE_BYTES,
       skipUTF8Validation: true,
     });
-    const { tls } = this.#options;
+    const { tls, levels } = this.#options;
+    if (levels !== undefined)
+      this.#upgrader.on('headers', (headers) => headers.push(`${LEVEL_HEADER}: ${levels.own}`));
     const limits = { maxHeaderSize: MAX_HEADER_BYTES, headersTimeout: HEADERS_TIMEOUT_MS };
     const server =
       tls === undefined
@@ -158,7 +163,7 @@ export class Acceptor {
     server.on('request', (_request, response) => {
       response.writeHead(426, { connection: 'close' }).end('replication between dnodes only\n');
     });
-    server.on('upgrade', (request, socket, head) => this.#upgrade(request, socket, head));
+    server.on('upgrade', (request, socket, head) => void this.#upgrade(request, socket, head));
     return server;
   }
 
@@ -181,11 +186,12 @@ export class Acceptor {
     await closed;
   }
 
-  #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
+  async #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     socket.on('error', () => socket.destroy());
     let caller: SyncCaller;
     try {
       caller = this.#authenticate(request);
+      await this.#checkLevel(caller, request);
     } catch (error) {
       const reason = errorMessageOf(error);
       this.#options.onRefused(hostOf(request.socket), reason);
@@ -194,10 +200,21 @@ export class Acceptor {
       );
       return;
     }
+    if (socket.destroyed) return;
     this.#authenticated.add(nameOf(request.socket));
     this.#upgrader!.handleUpgrade(request, socket, head, (upgraded) =>
       this.#options.onConnection(caller, upgraded, request.socket),
     );
+  }
+
+  async #checkLevel(
+    { dnodeId, endPoint }: SyncCaller,
+    { headers }: IncomingMessage,
+  ): Promise<void> {
+    const level = levelOfPeer(headers);
+    const detail = await this.#options.levels?.refusalOf({ dnodeId, endPoint, level });
+    if (detail !== undefined)
+      throw new TaosError(ErrorCode.RPC_INVALID_VERSION, undefined, { detail });
   }
 
   #verify({ headers }: IncomingMessage, path: string): Caller {

@@ -1,13 +1,20 @@
-/** The maximum length of a peer's refusal message that is kept. */
 import type { Socket } from 'node:net';
 import { cutText } from '@tdnode/common';
-import { hashOf, networkFailure, type Authenticator, type TlsOptions } from '@tdnode/rpc';
+import {
+  LEVEL_HEADER,
+  hashOf,
+  networkFailure,
+  type Authenticator,
+  type TlsOptions,
+} from '@tdnode/rpc';
 import type * as Ws from 'ws';
 import { PROTOCOL_VERSION } from '../messages/version.ts';
 import { SYNC_PATH } from './acceptor.ts';
 import { MAX_MESSAGE_BYTES } from './limits.ts';
 import type { PeerAddress } from './peer.ts';
+import { levelOfPeer, type PeerLevels } from './peer-levels.ts';
 
+/** The maximum length of a peer's refusal message that is kept. */
 const MAX_REFUSAL_BYTES = 2000;
 const NOT_REPLICATING = 'it is waiting for the cluster secret, or this is not its replication port';
 const EMPTY_HASH = hashOf(new Uint8Array(0));
@@ -18,6 +25,7 @@ export interface DiallerOptions {
   readonly selfId: number;
   readonly tls: TlsOptions | undefined;
   readonly handshakeMs: number;
+  readonly levels?: PeerLevels | undefined;
   /** For a connection between threads: the other's `threadName`, and the socket that leads to it. */
   readonly thread?: { readonly name: string; readonly connect: () => Socket };
 }
@@ -37,7 +45,7 @@ export interface DialOutcome {
 export function dial(
   { WebSocket: Dialled }: typeof Ws,
   address: PeerAddress,
-  { auth, selfId, tls, handshakeMs, thread }: DiallerOptions,
+  { auth, selfId, tls, handshakeMs, levels, thread }: DiallerOptions,
   { onOpen, onFailed }: DialOutcome,
 ): { abort(): void } {
   const host = address.host.includes(':') ? `[${address.host}]` : address.host;
@@ -46,7 +54,7 @@ export function dial(
   const path = `${SYNC_PATH}?${query}${thread === undefined ? '' : `&thread=${thread.name}`}`;
   const signed = auth.sign({ method: 'GET', path, to: place, bodyHash: EMPTY_HASH });
   const socket = new Dialled(`${tls === undefined ? 'ws' : 'wss'}://${place}${path}`, {
-    headers: signed.headers,
+    headers: { ...signed.headers, ...(levels && { [LEVEL_HEADER]: levels.own }) },
     handshakeTimeout: handshakeMs,
     perMessageDeflate: false,
     maxPayload: MAX_MESSAGE_BYTES,
@@ -63,12 +71,19 @@ export function dial(
     isDone = true;
     onFailed(reason);
   };
-  socket.once('upgrade', ({ socket: raw }) => {
-    socket.once('open', () => {
-      if (isDone) return socket.terminate();
-      isDone = true;
-      onOpen(socket, raw, signed.key);
-    });
+  const open = async (raw: Socket, level: number | undefined): Promise<void> => {
+    // The acceptor sends its challenge at once, and nobody listens for it yet.
+    socket.pause();
+    const refusal = await levels?.refusalOf({ dnodeId: address.dnodeId, level });
+    if (refusal !== undefined) fail(refusal);
+    if (socket.readyState !== socket.OPEN) fail(`${place} closed the connection`);
+    if (isDone) return socket.terminate();
+    isDone = true;
+    onOpen(socket, raw, signed.key);
+    socket.resume();
+  };
+  socket.once('upgrade', ({ socket: raw, headers }) => {
+    socket.once('open', () => void open(raw, levelOfPeer(headers)));
   });
   socket.once('unexpected-response', (_request, response) => {
     let text = '';

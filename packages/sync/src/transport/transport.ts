@@ -10,6 +10,7 @@ import { BULK_BYTES_PER_SECOND, STANDARD_TIMING, type TransportTiming } from './
 import { Link, type LinkOptions } from './link.ts';
 import { LinkPump } from './link-pump.ts';
 import { Peer, type Dialling, type PeerAddress } from './peer.ts';
+import type { PeerLevels } from './peer-levels.ts';
 import type { Lane, SendLane } from './send-queue.ts';
 import { TokenBucket } from './token-bucket.ts';
 
@@ -41,6 +42,8 @@ export interface TransportOptions {
    * identity. Undefined selects the default message.
    */
   readonly refusalOfUnproved?: AcceptorOptions['refusalOfUnproved'];
+  /** Omitted by the arbitrator, which reads no records and so works with any build. */
+  readonly levels?: PeerLevels;
   readonly bulkBytesPerSecond?: number;
   readonly timing?: TransportTiming;
 }
@@ -114,6 +117,7 @@ export class Transport {
       maxSockets: options.maxSockets,
       refusalOf: (caller) => this.#refusalOf(caller),
       refusalOfUnproved: options.refusalOfUnproved,
+      levels: options.levels,
       onConnection: (caller, socket, raw) => this.#accepted(caller, socket, raw),
       onRefused: (address, reason) =>
         this.#log.warn(
@@ -236,7 +240,7 @@ export class Transport {
   }
 
   #dial(address: PeerAddress): Dialling {
-    const { self, tls } = this.#options;
+    const { self, tls, levels } = this.#options;
     const peer = this.#peer(address.dnodeId);
     let link: Link | undefined;
     const fail = (reason: string): void => {
@@ -250,7 +254,13 @@ export class Transport {
     const dialling = dial(
       this.#ws!,
       address,
-      { auth: this.#auth, selfId: self.dnodeId, tls, handshakeMs: this.#timing.handshakeMs },
+      {
+        auth: this.#auth,
+        selfId: self.dnodeId,
+        tls,
+        levels,
+        handshakeMs: this.#timing.handshakeMs,
+      },
       {
         onFailed: fail,
         onOpen: (socket, raw, key) => {

@@ -2,7 +2,6 @@
  * Exercises every kind of operation that involves other dnodes and checks the results. Used on
  * clusters of mixed releases.
  */
-import { Level } from '@tdnode/contracts';
 import { until, sql, expectEqualReplicas, contentsOf } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import type { Taosd } from '../harness.ts';
@@ -18,12 +17,12 @@ export const WORK_SETTINGS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, ma
 
 type Run = (text: string) => ReturnType<typeof sql>;
 
-/** Sends everything that `level` allows through `dnode`, in a new database `db` with one vgroup on each of three dnodes. */
-export async function doEachKindOfWork(dnode: Taosd, db: string, level: number): Promise<void> {
+/** Sends everything through `dnode`, in a new database `db` with one vgroup on each of three dnodes. */
+export async function doEachKindOfWork(dnode: Taosd, db: string): Promise<void> {
   const run: Run = (text) => sql(dnode, text.replaceAll('$', db));
   await write(run);
   await read(run);
-  if (level >= Level.views) await readView(run);
+  await readView(run);
   await subscribe(run, dnode, db);
   await computeContinuously(run);
   await administer(run, dnode, db);

@@ -1,8 +1,8 @@
-/** Pipes in both directions between this build and release 0.3.0, which is then upgraded under load. */
+/** Pipes in both directions between this build and the last release, which is then upgraded under load. */
 import path from 'node:path';
 import { MS_PER_DAY } from '@tdnode/common';
 import { BUILD_LEVEL } from '@tdnode/contracts';
-import { until, refusal, sql, objectsOf } from '@tdnode/testkit';
+import { until, sql, objectsOf } from '@tdnode/testkit';
 import { expect, onTestFinished } from 'vitest';
 import { newTaosd, type Taosd } from '../harness.ts';
 import { linesOf, pipeToken, untilPipe } from '../../../pipes/test/pipe-harness.ts';
@@ -41,7 +41,7 @@ async function expectCopied(
   await untilPipe(source, db, { status: 'running' });
 }
 
-async function copyByName(flow: Flow): Promise<void> {
+async function copyBefore(flow: Flow): Promise<void> {
   const { db, source, target } = flow;
   await sql(source, `create database ${db} update 1 keep 30`);
   await sql(target, `create database ${db} update 1`);
@@ -72,9 +72,6 @@ async function copyByName(flow: Flow): Promise<void> {
     'drop table dropped',
   );
   await expectCopied(flow, 'm', 'v, note, w, site, line');
-  expect(await refusal(source, `alter table ${db}.idle rename to early`)).toMatch(
-    /pipe|cannot be renamed/u,
-  );
   await run(
     target,
     db,
@@ -110,13 +107,12 @@ async function expectResumed(flow: Flow): Promise<void> {
 }
 
 /** Most of these tables have had no row since the upgrade. */
-async function copyById(flow: Flow): Promise<void> {
+async function copyAfter(flow: Flow): Promise<void> {
   const { db, source, target } = flow;
-  // It is refused until the pipe has seen that both ends are upgraded.
-  await until(() => run(source, db, 'alter table idle rename to renamed'));
   await run(
     source,
     db,
+    'alter table idle rename to renamed',
     'alter table plain rename to simple',
     'alter table simple rename column v to level',
     'alter stable m rename column v to volts',
@@ -140,7 +136,10 @@ async function copyById(flow: Flow): Promise<void> {
 /** `release` is the folder of the built release. */
 export async function upgradeLateEnd(release: string): Promise<void> {
   const early = await newTaosd({ pipeCheckInterval: 0 });
-  const late = await newTaosd({}, path.join(release, 'packages/taosd/bin/taosd'));
+  const late = await newTaosd(
+    { pipeCheckInterval: 0 },
+    path.join(release, 'packages/taosd/bin/taosd'),
+  );
   for (const server of [early, late]) onTestFinished(() => server.dispose());
   await early.startOnFreePorts();
   late.change({ pipeTarget: `other ${early.rest} token=${await pipeToken(early)}` });
@@ -152,17 +151,15 @@ export async function upgradeLateEnd(release: string): Promise<void> {
     { db: 'from_old', source: late, target: early },
     { db: 'to_old', source: early, target: late },
   ];
-  await Promise.all(flows.map(copyByName));
-  expect(await refusal(early, 'repair pipe to_old from target')).toMatch('Target is too old');
+  await Promise.all(flows.map(copyBefore));
 
   const upgrade = (async () => {
     await late.stop();
     late.program = early.program;
-    late.change({ pipeCheckInterval: 0 });
     await late.start();
     await until(async () => (await late.metrics())['tdnode_feature_level'] === BUILD_LEVEL);
   })();
   await Promise.all(flows.map((flow) => underLoad(flow, upgrade)));
   await Promise.all(flows.map(expectResumed));
-  await Promise.all(flows.map(copyById));
+  await Promise.all(flows.map(copyAfter));
 }

@@ -1,4 +1,4 @@
-/** The releases from which an upgrade rolls. The newest is first, and is the only one without `isFull`. */
+/** The releases with feature levels, newest first. An upgrade rolls only from the first. */
 export const RELEASES = [
   { version: '0.7.0', commit: '77dcb2842', level: 40 },
   { version: '0.6.0', commit: '23370ccc', level: 39 },

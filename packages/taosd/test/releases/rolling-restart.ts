@@ -26,7 +26,7 @@ export interface Restart {
   readonly between?: (restarted: number) => Promise<void>;
 }
 
-/** Restarts `dnodes` in this order, and resolves when the script has ended. The database is the manual's, `power`. */
+/** Restarts `dnodes` in this order, and resolves when the script has ended. */
 export async function rollingRestart(
   dnodes: readonly Taosd[],
   { build, between }: Restart,

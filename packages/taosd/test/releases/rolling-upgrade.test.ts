@@ -1,12 +1,12 @@
 /**
- * Upgrades a cluster from an earlier release to this build, one dnode at a time and under load,
+ * Upgrades a cluster from the last release to this build, one dnode at a time and under load,
  * following the manual.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { MS_PER_DAY } from '@tdnode/common';
-import { BUILD_LEVEL, Level } from '@tdnode/contracts';
+import { BUILD_LEVEL, OLDEST_LEVEL, OLDEST_RELEASE } from '@tdnode/contracts';
 import {
   until,
   endPoint,
@@ -28,11 +28,15 @@ import { WORK_SETTINGS, doEachKindOfWork } from './each-kind-of-work.ts';
 import type { Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { upgradeLateEnd } from './mixed-pipes.ts';
+import { rollFromOldLevel } from './old-level.ts';
 import { rollingRestart } from './rolling-restart.ts';
 import { SteadyConsumer } from '../../../websocket/test/steady-consumer.ts';
 import { pipeToken } from '../../../pipes/test/pipe-harness.ts';
 
 const TABLES = 12;
+const LAST = RELEASES[0]!;
+/** The newest release that cannot run beside this build. Its checkpoints have no pages. */
+const TOO_OLD = RELEASES.find(({ version }) => version === '0.6.0')!;
 
 afterAll(removeReleases);
 
@@ -122,14 +126,18 @@ async function outliveRows(dnode: Taosd): Promise<() => Promise<void>> {
   };
 }
 
-test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
+test('the last release has the oldest level at which this build runs', () => {
+  expect(LAST).toMatchObject({ level: OLDEST_LEVEL, version: OLDEST_RELEASE });
+});
+
+test.for([LAST])(
   'three dnodes of $version are upgraded under load, one is rolled back, and no acknowledged row is lost',
   { timeout: 900_000 },
   async ({ commit, level }, context) => {
     skipUnless(context, hasCommit(commit), `needs git, and commit ${commit} in the history`);
     const old = await buildRelease(commit);
     const program = path.join(old, 'packages/taosd/bin/taosd');
-    const centre = level >= Level.pipes ? await startCentre(program) : undefined;
+    const centre = await startCentre(program);
     const target = mkdtempSync(path.join(tmpdir(), 'tdnode-backups-'));
     onTestFinished(() => rmSync(target, { recursive: true }));
     const cluster = new TestCluster(
@@ -142,7 +150,7 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
         backupWalInterval: 1,
         maxStreamCompDelay: 100,
         maxFirstStreamCompDelay: 1000,
-        ...(centre && { pipeTarget: `centre ${centre.rest} token=${await pipeToken(centre)}` }),
+        pipeTarget: `centre ${centre.rest} token=${await pipeToken(centre)}`,
       },
       program,
     );
@@ -159,7 +167,7 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
     );
     const expectKeptResults = await outliveRows(first);
     await sql(first, 'backup database power');
-    if (centre) await sql(first, 'create pipe up from stable power.meters to centre');
+    await sql(first, 'create pipe up from stable power.meters to centre');
 
     const consumed = new Set<string>();
     const consumer = new SteadyConsumer(dnodes, 'readings', (rows) => {
@@ -174,7 +182,7 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
     let works = 0;
     const workThrough = async (...some: Taosd[]): Promise<void> => {
       for (const dnode of some) {
-        await doEachKindOfWork(dnode, `work${++works}`, level);
+        await doEachKindOfWork(dnode, `work${++works}`);
         await expectEqualReplicas(dnode, 'power');
       }
     };
@@ -214,9 +222,7 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
     // No file sets them, and their defaults are for new clusters.
     const differing = settings.filter(([, , , , differsOn]) => differsOn !== '');
     expect(Object.fromEntries(differing.map(([name, value]) => [name, value]))).toEqual({
-      ...(level < Level.unsetSettings && { driverDialect: '2' }),
-      ...(level < Level.spreading && { autoSplit: '0' }),
-      ...(level < Level.postgresDialect && { postgresResults: '0.3' }),
+      driverDialect: '2',
     });
     // The earlier release has stored its own default.
     expect(values).toMatchObject({ update: '2', restfulRowLimit: '0' });
@@ -233,7 +239,7 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
     await until(async () => {
       expect(consumed.size).toBe(rows);
       expect(await sql(first, 'select sum(n) from power.counts')).toEqual([[rows]]);
-      if (centre) expect(await sql(centre, 'select count(*) from power.meters')).toEqual([[rows]]);
+      expect(await sql(centre, 'select count(*) from power.meters')).toEqual([[rows]]);
     });
     await expectKeptResults();
     expect(consumer.gaps).toEqual([]);
@@ -245,10 +251,7 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
   },
 );
 
-/** The checkpoints of this release are converted to pages. Later ones have them already. */
-const LAST_UNPAGED = RELEASES.find(({ level }) => level < Level.pagedCheckpoints)!;
-
-test.for(isFull ? [RELEASES[0]!, LAST_UNPAGED] : RELEASES.slice(0, 1))(
+test.for(isFull ? [LAST, TOO_OLD] : [LAST])(
   'kills during the first checkpoints lose no table of $version, dropped or not',
   { timeout: 900_000 },
   async ({ commit }, context) => {
@@ -257,29 +260,50 @@ test.for(isFull ? [RELEASES[0]!, LAST_UNPAGED] : RELEASES.slice(0, 1))(
   },
 );
 
-test('each kind of work is possible at the oldest level, through a dnode without an mnode', async () => {
-  const target = mkdtempSync(path.join(tmpdir(), 'tdnode-backups-'));
-  onTestFinished(() => rmSync(target, { recursive: true }));
-  const cluster = new TestCluster({
-    ...WORK_SETTINGS,
-    maxFeatureLevel: Level.base,
-    numOfMnodes: 1,
-    mnodeEqualVnodeNum: 0,
-    balance: 0,
-    backupTarget: `file://${target}`,
-    maxStreamCompDelay: 100,
-    maxFirstStreamCompDelay: 1000,
-  });
-  onTestFinished(() => cluster.dispose());
-  await cluster.join();
-  await cluster.join();
-  await doEachKindOfWork(await cluster.join({ httpWorkers: 2 }), 'work', Level.base);
-  expect((await cluster.first.metrics())['tdnode_feature_level']).toBe(Level.base);
-});
+test.for(isFull ? [LAST, TOO_OLD] : [LAST])(
+  'an upgrade of $version below the oldest level does not roll, and harms nothing',
+  { timeout: 900_000 },
+  async ({ commit, level }, context) => {
+    skipUnless(context, hasCommit(commit), `needs git, and commit ${commit} in the history`);
+    await rollFromOldLevel(await buildRelease(commit), level);
+  },
+);
+
+test(
+  'a dnode of the last release joins a new cluster that is held at its level',
+  { timeout: 900_000 },
+  async (context) => {
+    skipUnless(
+      context,
+      hasCommit(LAST.commit),
+      `needs git, and commit ${LAST.commit} in the history`,
+    );
+    const program = path.join(await buildRelease(LAST.commit), 'packages/taosd/bin/taosd');
+    const cluster = new TestCluster({ maxFeatureLevel: LAST.level });
+    onTestFinished(() => cluster.dispose());
+    const first = await cluster.join();
+    const old = await cluster.add();
+    old.program = program;
+    await sql(first, `create dnode '${endPoint(old)}'`);
+    await old.start();
+    await cluster.untilReady(old);
+    await sql(old, 'create database power replica 2 quorum 2');
+    await sql(old, 'create table power.t (ts timestamp, v int)');
+    await sql(old, 'insert into power.t values (now, 7)');
+    expect(await sql(first, 'select v from power.t')).toEqual([[7]]);
+  },
+);
 
 if (isFull)
-  test('pipes run to and from 0.3.0, and go on when it is upgraded', async (context) => {
-    const { commit } = RELEASES.find(({ version }) => version === '0.3.0')!;
-    skipUnless(context, hasCommit(commit), `needs git, and commit ${commit} in the history`);
-    await upgradeLateEnd(await buildRelease(commit));
-  });
+  test(
+    'pipes run to and from the last release, and go on when it is upgraded',
+    { timeout: 900_000 },
+    async (context) => {
+      skipUnless(
+        context,
+        hasCommit(LAST.commit),
+        `needs git, and commit ${LAST.commit} in the history`,
+      );
+      await upgradeLateEnd(await buildRelease(LAST.commit));
+    },
+  );
