@@ -10,6 +10,7 @@ import {
   type UserRights,
 } from '@tdnode/common';
 import {
+  BUILD_LEVEL,
   decodeChanges,
   type RowSet,
   type RowsWritten,
@@ -114,6 +115,7 @@ export class UndoFakes {
       mnode: this.#mnode(),
       vnodes: this.#vnodes(),
       clock,
+      featureLevel: () => BUILD_LEVEL,
     };
     const write = async ({ sets: [set], ...options }) => {
       this.writes.push({ ...set, ...options });
@@ -156,6 +158,7 @@ export class UndoFakes {
         if (sql.startsWith('create')) this.names[COPY] = 'saved';
         return { warning: 'from the mnode' };
       },
+      directory: { assignTags: async () => {}, tagsChanged: async () => {} },
       feed: {
         findUndoable: async () => ({ db: 'd', undoable, droppedColumns }),
         reportUndo: async () => [],
@@ -182,7 +185,8 @@ export class UndoFakes {
       },
       query: () => Object.assign(this.#tagFrames(), { cancel: () => {} }),
       write: async (_vgId: number, _kind: string, payload: Uint8Array) => {
-        for (const { uid, colId, value } of decodeChanges(payload)) {
+        for (const { kind, uid, colId, value } of decodeChanges(payload)) {
+          if (kind !== 'setTag') continue;
           const at = this.schema.tags.findIndex((tag) => tag.colId === colId);
           this.tags[this.names[uid]!]![at] = value;
         }

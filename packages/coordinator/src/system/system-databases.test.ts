@@ -14,13 +14,14 @@ function listOf(name: string, values: readonly string[]): AdminResult {
 }
 
 /**
- * The rows read for a query of `ins_tables`, and the statements sent to the mnode other than
- * `show databases`. The user has no right on the whole database, so the tables come from `show`.
+ * The rows read for a query of `ins_tables`, and the statements that list its tables. The user has
+ * no right on the whole database, so the tables come from `show`.
  */
 async function read(rest: string, memoryBudgetBytes = 64 << 20) {
   const asked: string[] = [];
   const execute = async (text: string): Promise<AdminResult> => {
     if (text === 'show databases') return listOf('name', ['d']);
+    if (!text.includes('.tables')) return listOf('table_name', []);
     asked.push(text);
     return listOf(
       'table_name',

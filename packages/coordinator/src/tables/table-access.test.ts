@@ -1,5 +1,5 @@
 import { ErrorCode, TaosError, nextTime, systemClock } from '@tdnode/common';
-import { decodeChanges } from '@tdnode/contracts';
+import { BUILD_LEVEL, decodeChanges } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { TableAccess } from './table-access.ts';
 
@@ -15,16 +15,19 @@ async function open({ errors = {}, moved = tableIn(4, 10), privilege = 'super' }
   const mnode = {
     user: async () => ({ name: 'u', privilege }),
     tables: async () => [moved],
+    directory: { assignTags: async () => {}, tagsChanged: async () => {} },
     feed: { recordDelete: async () => [] },
   };
   const write = async (vgId: number, _kind: string, payload: Uint8Array) => {
     if (vgId in errors) throw errors[vgId];
-    records.push([vgId, decodeChanges(payload).map(({ uid }) => uid)]);
+    const changes = decodeChanges(payload).filter(({ kind }) => kind !== 'announced');
+    records.push([vgId, changes.map(({ uid }) => uid)]);
   };
   const environment = {
     mnode,
     vnodes: { write },
     clock: systemClock,
+    featureLevel: () => BUILD_LEVEL,
   };
   const audit = { record: (text: string) => audited.push(text) };
   const access = await TableAccess.open('d', { user: 'u', clientAddress: 'h' }, environment, audit);

@@ -1,5 +1,9 @@
-import { expect, test } from 'vitest';
+import { beforeEach, expect, test, vi } from 'vitest';
 import { A, B, S, UndoFakes, column, withDetail } from '../../test/undo-fakes.ts';
+import { RestoredSeries } from './divided-series.ts';
+
+// The fakes answer no selects, which finding the divided series takes.
+beforeEach(() => void vi.spyOn(RestoredSeries.prototype, 'findDivided').mockResolvedValue([]));
 
 /** The update has set room from 30 to 3 and site from NULL to 1 in `a`, and likewise in `b`. */
 const effect = {

@@ -60,8 +60,6 @@ test.each<[string, Partial<UndoFakes>]>([
 });
 
 test.each<[string, number, Partial<UndoFakes>]>([
-  ['1 rows have been changed since', 1, { outcomes: [{ discarded: 1 }] }],
-  ['1 rows are older than keep', 1, { outcomes: [{ rows: 0, expired: 1 }] }],
   ['1 rows belong to dropped tables', 1, { names: { [S]: 's', [A]: 'a' } }],
   ['only 2 of 3 rows were found: the vgroups', 2, { effect: { ...DELETED, rows: 3 } }],
   ['only 1 of 2 rows were found: vgroup 3', 1, { pages: { 2: [pageOf(A)] } }],
@@ -71,6 +69,16 @@ test.each<[string, number, Partial<UndoFakes>]>([
   const result = await fakes.undo();
   expect([result.rows, result.warning.slice(0, warning.length)]).toEqual([rows, warning]);
   expect(fakes.isListed).toBe(true);
+});
+
+test.each<[string, Partial<UndoFakes>]>([
+  ['1 rows have been changed since', { outcomes: [{ discarded: 1 }] }],
+  ['1 rows are older than keep', { outcomes: [{ rows: 0, expired: 1 }] }],
+])('a copy warns if %s', async (warning, changed) => {
+  expect(await new UndoFakes(changed).undo('into saved')).toMatchObject({
+    rows: 1,
+    warning: expect.stringContaining(warning),
+  });
 });
 
 test.each<[string, boolean, Partial<UndoFakes>]>([
