@@ -102,7 +102,7 @@ export class SqlScript {
       planned: ordinary,
       preparing: ordinary,
       prepared: ordinary,
-      ...(words.includes('current') ? {} : { 'without push-down': central }),
+      ...(words.includes('pushed') ? {} : { 'without push-down': central }),
     };
     let first: string | undefined;
     for (const sql of forms)
