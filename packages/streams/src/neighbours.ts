@@ -66,8 +66,7 @@ export async function withNeighbours(
   const groups = new Map<string, string[]>();
   for (const [name, { from, end }] of ranges) {
     const key = `${classOf(from, read.from)} ${classOf(read.end, end)}`;
-    if (!groups.has(key)) groups.set(key, []);
-    groups.get(key)!.push(name);
+    groups.getOrInsert(key, []).push(name);
   }
   if (groups.size <= 1 || !source.areTables)
     return [{ ...rangeOf([...ranges.keys()]), only: read.only }];

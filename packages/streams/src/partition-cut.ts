@@ -122,8 +122,7 @@ export function groupCuts(
   for (const cut of cuts) {
     const distance = Math.max(1, distanceMsOf(cut) / NEAR_MS);
     const key = `${Math.ceil(Math.log(distance) / Math.log(DISTANCE_FACTOR))} ${cut.end === endOfTime}`;
-    if (!groups.has(key)) groups.set(key, []);
-    groups.get(key)!.push(cut);
+    groups.getOrInsert(key, []).push(cut);
   }
   return [...groups.values()];
 }

@@ -27,8 +27,7 @@ export function lossesByPartition(losses: readonly SourceLoss[], places: ResultP
   for (const loss of losses) {
     const child = childOf(loss, places);
     if (child === undefined) continue;
-    if (!byChild.has(child)) byChild.set(child, []);
-    byChild.get(child)!.push(loss);
+    byChild.getOrInsert(child, []).push(loss);
   }
   const common = byChild.get(WHOLE_SOURCE) ?? [];
   if (names === undefined) return () => common;

@@ -47,17 +47,13 @@ export async function* readBatches(
   { session, environment }: Reader,
   signal: AbortSignal,
 ): AsyncGenerator<Batch> {
-  const account = new Account(environment.pool, newQueryOwner(session.user), signal);
-  try {
-    const { batches } = await executeSelect(select, session, environment, account);
-    for await (const batch of batches) {
-      signal.throwIfAborted();
-      yield batch;
-    }
+  using account = new Account(environment.pool, newQueryOwner(session.user), signal);
+  const { batches } = await executeSelect(select, session, environment, account);
+  for await (const batch of batches) {
     signal.throwIfAborted();
-  } finally {
-    account.close();
+    yield batch;
   }
+  signal.throwIfAborted();
 }
 
 /** Like `readBatches`, for a select that is generated in this file. */

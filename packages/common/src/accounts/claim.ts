@@ -51,4 +51,8 @@ export class Claim {
     this.#bytes = bytes;
     return undefined;
   }
+
+  [Symbol.dispose](): void {
+    this.set(0);
+  }
 }

@@ -72,7 +72,7 @@ export class TagPages {
     const tags = this.#databases.get(db);
     // With no page cached or requested, the values need no note: a later page will include them.
     if (tags === undefined || (tags.pages.length === 0 && tags.fetching === undefined)) return;
-    for (const hash of hashes) tags.added.set(hash, (tags.added.get(hash) ?? new Set()).add(vgId));
+    for (const hash of hashes) tags.added.getOrInsertComputed(hash, () => new Set()).add(vgId);
     this.#grow(tags, hashes.length * ENTRY_BYTES);
   }
 
@@ -83,12 +83,12 @@ export class TagPages {
   }
 
   #tagsOf(db: string): DatabaseTags {
-    let tags = this.#databases.get(db);
-    if (tags === undefined) {
-      tags = { pages: [], added: new Map(), fetching: undefined, bytes: 0 };
-      this.#databases.set(db, tags);
-    }
-    return tags;
+    return this.#databases.getOrInsertComputed(db, () => ({
+      pages: [],
+      added: new Map(),
+      fetching: undefined,
+      bytes: 0,
+    }));
   }
 
   async #fetch(db: string, tags: DatabaseTags, hash: number): Promise<void> {

@@ -19,8 +19,7 @@ export function sharedLookup<T>(
   key: readonly string[],
   lookUp: () => Promise<T>,
 ): Promise<T> {
-  const known = lookups.get(mnode) ?? new Map<string, Promise<unknown>>();
-  lookups.set(mnode, known);
+  const known = lookups.getOrInsertComputed(mnode, () => new Map<string, Promise<unknown>>());
   const text = JSON.stringify(key);
   if (!known.has(text)) {
     known.set(text, lookUp());

@@ -74,7 +74,7 @@ function windowsBefore(
       const start = windows.first(ts[row]!);
       if (start >= limit) break;
       end = windows.end(start);
-      byTable.set(uid, (byTable.get(uid) ?? new Set<number>()).add(start));
+      byTable.getOrInsertComputed(uid, () => new Set<number>()).add(start);
     }
   }
   return byTable;

@@ -189,8 +189,8 @@ function nameGroupsOf(
     const isChanged =
       readers === undefined && changed?.name === name && (changed.db ?? session.db) === db;
     const key = tableUseKey(db, isChanged ? name : '', readers);
-    if (groups.get(key)?.names.push(name) === undefined)
-      groups.set(key, { db, names: [name], readers, rights: isChanged ? changed.rights : READ });
+    const rights = isChanged ? changed.rights : READ;
+    groups.getOrInsert(key, { db, names: [], readers, rights }).names.push(name);
   }
   return groups.values();
 }

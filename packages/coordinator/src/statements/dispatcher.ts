@@ -245,14 +245,10 @@ export class Dispatcher {
     const { environment } = this.#parts;
     const wide = await wideColumnOf(statement, session, environment);
     if (wide === undefined) return this.#executeOnMnode(statement, text, session, context);
-    const account = new Account(environment.pool, newOwner(session.user));
-    try {
-      await requireValuesFit(wide, environment, account);
-      const result = await this.#executeOnMnode(statement, text, session, context);
-      return withWarnings(result, [await roundingWarning(wide, environment, account)]);
-    } finally {
-      account.close();
-    }
+    using account = new Account(environment.pool, newOwner(session.user));
+    await requireValuesFit(wide, environment, account);
+    const result = await this.#executeOnMnode(statement, text, session, context);
+    return withWarnings(result, [await roundingWarning(wide, environment, account)]);
   }
 
   async #show(

@@ -117,10 +117,7 @@ async function relocate(
 
 function byVgroup<Edit>(vgIds: ReadonlyMap<Edit, VgId>): Map<VgId, Edit[]> {
   const groups = new Map<VgId, Edit[]>();
-  for (const [edit, vgId] of vgIds) {
-    if (!groups.has(vgId)) groups.set(vgId, []);
-    groups.get(vgId)!.push(edit);
-  }
+  for (const [edit, vgId] of vgIds) groups.getOrInsert(vgId, []).push(edit);
   return groups;
 }
 

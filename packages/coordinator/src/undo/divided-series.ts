@@ -17,8 +17,10 @@ export class RestoredSeries {
   readonly #bySupertable = new Map<number, Restored>();
 
   add(table: TableMeta, tags: readonly TagValue[]): void {
-    const restored = this.#bySupertable.get(table.schemaUid) ?? { first: table, names: new Map() };
-    this.#bySupertable.set(table.schemaUid, restored);
+    const restored = this.#bySupertable.getOrInsertComputed(table.schemaUid, () => ({
+      first: table,
+      names: new Map(),
+    }));
     restored.names.set(seriesKey(tags), table.name);
   }
 

@@ -130,8 +130,7 @@ export function positionsOf(rows: EarlierRows): Map<number, Map<number, number>>
   const times = timesOf(rows);
   let row = 0;
   for (const { meta, rows: count } of rows.tables) {
-    const byTime = byTable.get(meta.uid) ?? new Map<number, number>();
-    byTable.set(meta.uid, byTime);
+    const byTime = byTable.getOrInsertComputed(meta.uid, () => new Map<number, number>());
     for (const end = row + count; row < end; row++) byTime.set(times[row]!, row);
   }
   return byTable;

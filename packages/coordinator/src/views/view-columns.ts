@@ -19,12 +19,8 @@ export async function viewColumns(
   reader?: Pick<SelectStatement, 'keepsLogicalTypes'>,
 ): Promise<readonly PlanColumn[]> {
   // The plan is not kept, so a listing of many views must not add up their memory.
-  const account = new Account(environment.pool, listing?.owner ?? newOwner(session.user), listing);
-  try {
-    return await plannedColumns(view, session, environment, account, reader);
-  } finally {
-    account.close();
-  }
+  using account = new Account(environment.pool, listing?.owner ?? newOwner(session.user), listing);
+  return await plannedColumns(view, session, environment, account, reader);
 }
 
 async function plannedColumns(

@@ -190,12 +190,12 @@ export class Archives {
   }
 
   #entry(db: string): Entry {
-    let entry = this.#entries.get(db);
-    if (entry === undefined) {
-      entry = { archive: undefined, isStarting: false, last: Promise.resolve(), problem: '' };
-      this.#entries.set(db, entry);
-    }
-    return entry;
+    return this.#entries.getOrInsertComputed(db, () => ({
+      archive: undefined,
+      isStarting: false,
+      last: Promise.resolve(),
+      problem: '',
+    }));
   }
 
   #serialized<T>(db: string, work: (entry: Entry) => Promise<T>): Promise<T> {

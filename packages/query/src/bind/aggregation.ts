@@ -141,9 +141,7 @@ export class Aggregation {
 }
 
 function fieldFor(fields: Map<Expr, Field>, expr: Expr): Field {
-  let field = fields.get(expr);
-  if (field === undefined) fields.set(expr, (field = newField(nameOf(expr), expr)));
-  return field;
+  return fields.getOrInsertComputed(expr, () => newField(nameOf(expr), expr));
 }
 
 function nameOf(expr: Expr): string {

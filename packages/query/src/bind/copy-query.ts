@@ -48,11 +48,8 @@ class Copier {
     });
   }
 
-  readonly field = (field: Field): Field => {
-    let copy = this.#fields.get(field);
-    if (copy === undefined) this.#fields.set(field, (copy = newField(field.name, field)));
-    return copy;
-  };
+  readonly field = (field: Field): Field =>
+    this.#fields.getOrInsertComputed(field, () => newField(field.name, field));
 
   readonly node = (node: plan.LogicalNode): plan.LogicalNode =>
     mapInputs(this.#withoutInputs(node), this.node);

@@ -432,7 +432,7 @@ function bindIn({ operand, items }: InList, site: Site): Expr {
     if (listed.value.kind !== 'constant') continue;
     const item = besideBound('=', listed, tested, context);
     const subject = comparedWith('=', value, item, context);
-    if (constants.get(subject)?.push(item) === undefined) constants.set(subject, [item]);
+    constants.getOrInsert(subject, []).push(item);
   }
   const tests = [
     ...[...constants].map(([subject, some]) => exprs.call('in', [subject, ...some])),

@@ -97,9 +97,7 @@ class Sides {
   }
 
   valueOf(subquery: Subquery | InSubquery, site: Site): Expr {
-    let value = this.#values.get(subquery);
-    if (value === undefined) this.#values.set(subquery, (value = this.#bind(subquery, site)));
-    return value;
+    return this.#values.getOrInsertComputed(subquery, () => this.#bind(subquery, site));
   }
 
   #bind(subquery: Subquery | InSubquery, site: Site): Expr {

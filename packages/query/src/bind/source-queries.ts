@@ -60,8 +60,7 @@ export class SourceQueries implements Sources {
     if (item.kind === 'table') {
       const table = this.#environment.table(item.db, item.name, item.readers);
       if (table === undefined) return this.#numberOf(item);
-      if (!this.#layouts.has(table)) this.#layouts.set(table, this.#numberOf(columnsOf(table)));
-      return this.#layouts.get(table)!;
+      return this.#layouts.getOrInsertComputed(table, () => this.#numberOf(columnsOf(table)));
     }
     if (item.columns !== undefined) return this.#numberOf(item);
     const source = passedOn(item.select);
@@ -69,8 +68,7 @@ export class SourceQueries implements Sources {
   }
 
   #numberOf(key: object | string): number {
-    if (!this.#layouts.has(key)) this.#layouts.set(key, this.#layouts.size);
-    return this.#layouts.get(key)!;
+    return this.#layouts.getOrInsert(key, this.#layouts.size);
   }
 }
 

@@ -156,8 +156,7 @@ export class WindowCalls {
       orderBy.map(({ expr, descending }) => (descending ? -expr.id : expr.id)),
       dropsEmptyRows,
     ].join(';');
-    const node = this.#nodes.get(key) ?? { calls: [], ...layout };
-    this.#nodes.set(key, node);
+    const node = this.#nodes.getOrInsertComputed(key, () => ({ calls: [], ...layout }));
     node.calls.push(call);
     this.#fields.set(written, call.field);
     return call.field;

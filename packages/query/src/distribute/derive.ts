@@ -349,8 +349,7 @@ function sentRowsOf(node: PhysicalNode): SentRows | undefined {
     return rows && { ...rows, operators: [...rows.operators, operator] };
   }
   if (node.kind !== 'values') return undefined;
-  const batches = batchesOfValues.get(node) ?? [...valueBatches(node)];
-  batchesOfValues.set(node, batches);
+  const batches = batchesOfValues.getOrInsertComputed(node, () => [...valueBatches(node)]);
   const bytes = batches.reduce((sum, batch) => sum + batchBytes(batch), 0);
   return bytes > MAX_SENT_INPUT_BYTES.value
     ? undefined

@@ -41,8 +41,7 @@ function byTagAndValue(parts: readonly Condition[]): Map<number, Map<Key, Condit
     for (const required of part.kind === 'and' ? part.parts : [part]) {
       const colId = onlyTag(required);
       if (colId === undefined) continue;
-      const byValue = byTag.get(colId) ?? new Map<Key, Condition[]>();
-      byTag.set(colId, byValue);
+      const byValue = byTag.getOrInsertComputed(colId, () => new Map<Key, Condition[]>());
       for (const key of listedValues(required)?.map(equalityKey) ?? []) {
         const known = byValue.get(key);
         if (known === undefined) byValue.set(key, [part]);

@@ -49,8 +49,7 @@ export class TestLists {
         continue;
       }
       const { index } = range;
-      const list = byColumn.get(index) ?? { parts: [], ranges: [] };
-      byColumn.set(index, list);
+      const list = byColumn.getOrInsertComputed(index, () => ({ parts: [], ranges: [] }));
       list.parts.push(part);
       list.ranges.push(range);
     }

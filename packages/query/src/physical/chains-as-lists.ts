@@ -42,7 +42,7 @@ export function chainsAsLists(
   for (const operand of operands) {
     const link = junction === 'or' ? inclusionOf(operand) : exclusionOf(operand);
     if (link === undefined) continue;
-    if (chains.get(link.subject)?.push(link) === undefined) chains.set(link.subject, [link]);
+    chains.getOrInsert(link.subject, []).push(link);
   }
   const result = new Set(operands);
   for (const [subject, links] of chains) {
@@ -95,7 +95,7 @@ function byValueOf(tag: Expr, conditions: readonly Expr[]): { value: Expr; parts
     const value = links.find((link) => link?.subject === tag && link.items.length === 1)?.items[0];
     if (value?.kind !== 'constant') return [];
     const key = equalityKey(value.value!);
-    if (cases.get(key)?.parts.push(part) === undefined) cases.set(key, { value, parts: [part] });
+    cases.getOrInsert(key, { value, parts: [] }).parts.push(part);
   }
   return [...cases.values()];
 }

@@ -20,9 +20,7 @@ export class FragmentColumns {
 
   /** The position of a column with the expression's value in each row. */
   index(expr: Expr): number {
-    let at = this.#positions.get(expr);
-    if (at === undefined) this.#positions.set(expr, (at = this.#add(expr)));
-    return at;
+    return this.#positions.getOrInsertComputed(expr, () => this.#add(expr));
   }
 
   program(expr: Expr): Program {

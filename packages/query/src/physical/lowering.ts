@@ -36,9 +36,7 @@ export class Layout {
   }
 
   add(expr: Expr): number {
-    let at = this.#positions.get(expr);
-    if (at === undefined) this.#positions.set(expr, (at = this.exprs.push(expr) - 1));
-    return at;
+    return this.#positions.getOrInsertComputed(expr, () => this.exprs.push(expr) - 1);
   }
 
   find(expr: Expr): number | undefined {

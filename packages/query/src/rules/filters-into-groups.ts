@@ -194,12 +194,10 @@ function splitByValue(
     }
     const input = filter.under(filter.conditions.filter((one) => one !== test));
     const signature = `${call.name} ${input.id} ${call.parameters.join()}`;
-    const plain = shared.get(signature) ?? callOver(input, call);
-    shared.set(signature, plain);
+    const plain = shared.getOrInsertComputed(signature, () => callOver(input, call));
     const { value } = equalityOf(test)!;
     const key = keyOf(value.value!);
-    const own = byValue.get(key) ?? { values: [value], calls: [] };
-    byValue.set(key, own);
+    const own = byValue.getOrInsertComputed(key, () => ({ values: [value], calls: [] }));
     if (!own.calls.includes(plain)) own.calls.push(plain);
     cells.set(call.field, { value: own.values[0]!, field: plain.field });
   }

@@ -159,11 +159,9 @@ class JoinOrder {
   #linkOf(tree: Tree, other: Tree, conditions: readonly Expr[]): number {
     const condition = this.#exprs.and(conditions);
     if (condition === undefined) return Link.none;
-    let link = this.#links.get(condition);
-    if (link === undefined) {
-      link = linkOf(joined('inner', tree.node, other.node, condition), this.#exprs);
-      this.#links.set(condition, link);
-    }
+    const link = this.#links.getOrInsertComputed(condition, () =>
+      linkOf(joined('inner', tree.node, other.node, condition), this.#exprs),
+    );
     // Without sizes, the inputs are small. All joins but nested loops are fast on those, so all
     // links from `period` on count as equal.
     return this.#rowsOf === undefined ? Math.min(link, Link.period) : link;

@@ -97,7 +97,7 @@ export function isAmong(value: Expr, items: readonly Expr[], context: BindContex
       isRounded && written.kind === 'constant' ? unified([written, value], context)[0]! : written;
     const [subject, other] = comparable('=', value, item, context);
     if (other.kind !== 'constant') tests.push(exprs.call('=', [subject, other]));
-    else if (constants.get(subject)?.push(other) === undefined) constants.set(subject, [other]);
+    else constants.getOrInsert(subject, []).push(other);
   }
   const lists = Array.from(constants, ([subject, some]) => exprs.call('in', [subject, ...some]));
   return exprs.or([...lists, ...tests]);

@@ -32,12 +32,8 @@ export function* runFragment(
   account = new Account(),
 ): Generator<Uint8Array | undefined> {
   const { memoryBudgetBytes } = work.kind === 'counted' ? work.fragment : work;
-  const memory = new QueryMemory(memoryBudgetBytes, account);
-  try {
-    yield* boundedSteps('evaluating a row', run(work, source, memory));
-  } finally {
-    memory.release();
-  }
+  using memory = new QueryMemory(memoryBudgetBytes, account);
+  yield* boundedSteps('evaluating a row', run(work, source, memory));
 }
 
 function run(

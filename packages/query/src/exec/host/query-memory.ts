@@ -74,6 +74,10 @@ export class QueryMemory {
     this.#isReleased = true;
   }
 
+  [Symbol.dispose](): void {
+    this.release();
+  }
+
   #check(held: number): TaosError | undefined {
     if (held > this.#limitBytes)
       return refused(

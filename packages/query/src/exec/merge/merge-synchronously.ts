@@ -46,7 +46,7 @@ export function mergeSynchronously(
   parts: Parts,
   account = new Account(),
 ): readonly Batch[] | undefined {
-  const memory = new QueryMemory(plan.memoryBudgetBytes, account);
+  using memory = new QueryMemory(plan.memoryBudgetBytes, account);
   const workBefore = workDone();
   let nextPart = 0;
   const rowsOf = (node: PhysicalNode, isProcessed: boolean): readonly Batch[] => {
@@ -82,8 +82,6 @@ export function mergeSynchronously(
   } catch (error) {
     if (error instanceof InputTooLarge) return undefined;
     throw error;
-  } finally {
-    memory.release();
   }
 }
 

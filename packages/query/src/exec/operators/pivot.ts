@@ -89,27 +89,23 @@ async function* wholeGroups(
   const { memory, newFile } = host;
   const maxBytes =
     newFile === undefined ? Infinity : memory.budgetBytes * SHARE_OF_PIVOT_ROWS.value;
-  const claim = memory.claim();
+  using claim = memory.claim();
   const held: Batch[] = [];
   async function* allRows(): AsyncGenerator<Batch> {
     while (held.length > 0) yield held.shift()!;
     yield* input;
   }
-  try {
-    for await (const batch of input) {
-      held.push(batch);
-      const bytes = claim.bytes + bytesToArrange(batch);
-      // A single group is a single result row, which must fit.
-      if (node.keyCount === 0) claim.set(bytes);
-      else if (bytes > maxBytes || !claimOrSpill(claim, bytes, host)) {
-        claim.set(0);
-        return yield* sortedPieces(node, allRows(), host);
-      }
+  for await (const batch of input) {
+    held.push(batch);
+    const bytes = claim.bytes + bytesToArrange(batch);
+    // A single group is a single result row, which must fit.
+    if (node.keyCount === 0) claim.set(bytes);
+    else if (bytes > maxBytes || !claimOrSpill(claim, bytes, host)) {
+      claim.set(0);
+      return yield* sortedPieces(node, allRows(), host);
     }
-    yield held;
-  } finally {
-    claim.set(0);
   }
+  yield held;
 }
 
 async function* sortedPieces(

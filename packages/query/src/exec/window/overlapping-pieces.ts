@@ -31,33 +31,29 @@ export async function* overlappingPieces(
   reach: readonly Frame[],
   host: RunningHost,
 ): AsyncGenerator<Partitions> {
-  const claim = host.memory.claim();
+  using claim = host.memory.claim();
   const held: Batch[] = [];
   // Of the rows held, `kept` come from the last piece, which has completed the first `done`.
   let [rows, kept, done] = [0, 0, 0];
-  try {
-    for await (const batch of sorted) {
-      held.push(batch);
-      rows += batch.rows;
-      claim.set(claim.bytes + bytesToArrange(batch));
-      const isFull =
-        rows >= PIECE_ROWS.value ||
-        claim.bytes > host.memory.budgetBytes * SHARE_OF_WINDOW_PIECE.value;
-      if (!isFull || rows < 2 * kept) continue;
-      const piece = await arrange(held, input.columns, partitioning, host);
-      const windowRows = new WindowRows(piece.rows, piece.bounds, partitioning.order);
-      const frames = reach.map((frame) => windowRows.frames(frame));
-      // A frame that ends with the piece may go on in the next.
-      let end = rows - 1;
-      for (const { to } of frames) while (end > done && to[end - 1] === rows) end--;
-      yield { ...piece, complete: [done, end] };
-      const start = Math.min(end, ...frames.map(({ from }) => from[end]!));
-      held.push(sliceBatch(piece.rows, start, rows));
-      claim.set(bytesToArrange(held[0]!));
-      [rows, kept, done] = [rows - start, rows - start, end - start];
-    }
-    yield { ...(await arrange(held, input.columns, partitioning, host)), complete: [done, rows] };
-  } finally {
-    claim.set(0);
+  for await (const batch of sorted) {
+    held.push(batch);
+    rows += batch.rows;
+    claim.set(claim.bytes + bytesToArrange(batch));
+    const isFull =
+      rows >= PIECE_ROWS.value ||
+      claim.bytes > host.memory.budgetBytes * SHARE_OF_WINDOW_PIECE.value;
+    if (!isFull || rows < 2 * kept) continue;
+    const piece = await arrange(held, input.columns, partitioning, host);
+    const windowRows = new WindowRows(piece.rows, piece.bounds, partitioning.order);
+    const frames = reach.map((frame) => windowRows.frames(frame));
+    // A frame that ends with the piece may go on in the next.
+    let end = rows - 1;
+    for (const { to } of frames) while (end > done && to[end - 1] === rows) end--;
+    yield { ...piece, complete: [done, end] };
+    const start = Math.min(end, ...frames.map(({ from }) => from[end]!));
+    held.push(sliceBatch(piece.rows, start, rows));
+    claim.set(bytesToArrange(held[0]!));
+    [rows, kept, done] = [rows - start, rows - start, end - start];
   }
+  yield { ...(await arrange(held, input.columns, partitioning, host)), complete: [done, rows] };
 }
