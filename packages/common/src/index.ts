@@ -82,7 +82,6 @@ export {
   ColumnForm,
   SHARED_VALUE_BYTES,
   bySchema,
-  hasExtremes,
   readGroups,
   readSubmit,
   someSubmitGroup,

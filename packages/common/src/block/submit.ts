@@ -30,7 +30,7 @@
  * A column that is absent from the directory is NULL in every row.
  */
 import { assert } from '../errors/assert.ts';
-import { isWideType, type SqlType } from '../types/sql-type.ts';
+import { type SqlType } from '../types/sql-type.ts';
 import { SUBMIT_MARK_BYTES, isMarkAt, readMark, type SubmitMode } from './submit-mark.ts';
 
 /**
@@ -179,13 +179,6 @@ function partOf(group: PayloadGroup, { uids, segmentFrom }: SharedSchemas, i: nu
     columns,
     byteLength: submitPrefixBytes(end - first, columns.length) + columns.length * byteLength,
   };
-}
-
-/** Whether a payload has the extreme of an integer type; see `isExtreme`. */
-export function hasExtremes(payload: Uint8Array): boolean {
-  const isWidened = ({ type, form }: SubmitColumn): boolean =>
-    form === ColumnForm.WIDE_AS_DOUBLE && !isWideType(type);
-  return readGroups(payload).some(({ columns }) => columns.slice(1).some(isWidened));
 }
 
 /** The number of rows in a payload and the tables that they belong to. */
