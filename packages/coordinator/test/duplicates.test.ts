@@ -1,5 +1,5 @@
 /** Writes with repeated timestamps, compared with a map of rows that resolves each as it arrives. */
-import { ErrorCode, SqlType, f64Vector, type SqlDialect } from '@tdnode/common';
+import { SqlType, f64Vector, type SqlDialect } from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
 import { DirectServer } from '@tdnode/testcluster';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';

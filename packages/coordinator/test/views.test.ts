@@ -4,7 +4,7 @@ import { listViews } from '@tdnode/coordinator';
 import { parseStatement } from '@tdnode/sql';
 import { DirectServer, openWithTables, rowsOf } from '@tdnode/testcluster';
 import { ManualClock } from '@tdnode/testkit';
-import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 
 const clock = new ManualClock();
 const SESSION = { user: 'root', db: 'd', timezone: 'UTC', dialect: 2 } as const;
