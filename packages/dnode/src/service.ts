@@ -625,7 +625,6 @@ export class Dnode {
         },
         onOnlineChange: (isOnline) =>
           void Atomics.store(this.#clusterState, ClusterStateCell.isOnline, isOnline ? 1 : 0),
-        onConfirmed: () => void Atomics.add(this.#clusterState, ClusterStateCell.confirmations, 1),
         features,
         onMnode: (replicaId) => this.#host.applyAssignment(replicaId),
         onDropped: (message) => this.#onDropped(message),

@@ -10,7 +10,7 @@ import {
   type Random,
 } from '@tdnode/common';
 import { CrashError, FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { FakeVnodes } from './testing/fake-vnodes.ts';
 import { responseOf, ensureChildren, openHarness, rootSession } from './testing/harness.ts';
 import { expectAgreement, visible } from './testing/visible.ts';
@@ -125,7 +125,9 @@ test('a power cut at any file operation loses nothing that was acknowledged, and
     // The interrupted statement is applied completely or not at all.
     const allowed = [answered === 0 ? '' : states[answered - 1], states[answered]];
     expect(allowed, `stopped at operation ${stop}`).toContain(await visible(mnode));
-    await expectAgreement(mnode, vnodes);
+    // A vgroup that an interrupted drop has left hidden is removed in the background.
+    await mnode.tick();
+    await vi.waitFor(() => expectAgreement(mnode, vnodes), { interval: 1 });
     await mnode.close();
   }
 });

@@ -93,7 +93,6 @@ import { loneCluster, type LoneCluster } from './sdb/lone-cluster.ts';
 import { UndecidedError, notReady } from './sdb/refusals.ts';
 import { MNODE_VGID, type MnodeReplication } from './sdb/replication.ts';
 import { Sdb, hasMnodeFiles } from './sdb/sdb.ts';
-import { levelInForce } from './sdb/state.ts';
 import { idsToSkip } from './sdb/skipped-ids.ts';
 import { forgetUnguarded } from './directory/check-tags.ts';
 import { directoryService } from './directory/directory-service.ts';
@@ -503,7 +502,7 @@ class LocalMnode implements Mnode {
       created: db.created,
       vgroups: shownVgroups(db).map(metaOf),
     };
-    const rollups = rollupMetas(db, levelInForce(this.#context.sdb.state));
+    const rollups = rollupMetas(db);
     if (rollups.length > 0) meta = { ...meta, rollups };
     return hidden.length === 0 ? meta : { ...meta, hidden };
   }

@@ -75,16 +75,13 @@ test("a supertable's purge takes its dropped child tables, and no other table", 
   expect([await column('select v from k'), await column('select v from n')]).toEqual([[5], [3]]);
 });
 
-test.each([{}, { maxFeatureLevel: 35 }])(
-  'with %j, an emptied vgroup stays until its last table is purged',
-  async (settings) => {
-    const { server, run, column } = await openSite('', settings);
-    await run('drop table a', 'drop table b', 'purge table b');
-    await server.advance(60_000);
-    await run('undrop table a');
-    expect(await column('select v from m')).toEqual([1]);
-  },
-);
+test('an emptied vgroup stays until its last table is purged', async () => {
+  const { server, run, column } = await openSite('');
+  await run('drop table a', 'drop table b', 'purge table b');
+  await server.advance(60_000);
+  await run('undrop table a');
+  expect(await column('select v from m')).toEqual([1]);
+});
 
 test('each drop can be undone for the whole of its own dropGrace', async () => {
   const { server, run, column, dropped } = await openSite();

@@ -174,11 +174,3 @@ test('a limited token is checked when it is created, and at each request', async
   clock.advance(86_400_000);
   expect(await outcome(sender(1, 'north_').admit('change', token))).toContain('no longer valid');
 });
-
-test('below its feature level, no token is created that would lack its limit', async () => {
-  const { sql } = await start({ maxFeatureLevel: 35 });
-  expect(await outcome(sql('create token t from user root for inflow into d'))).toContain(
-    'feature level 37',
-  );
-  expect(await sql('show inflows')).toEqual([]);
-});

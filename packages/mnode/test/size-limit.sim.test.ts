@@ -1,6 +1,5 @@
 /** The database option `max_size`, under a sender that never stops. */
 import { seededRandom } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
 import { startCluster, waitForLog } from '@tdnode/testcluster';
 import { expectEqualReplicas, isFull, objectsOf, sql } from '@tdnode/testkit';
 import { expect, test, vi } from 'vitest';
@@ -371,11 +370,4 @@ test('a keep below days frees its space before the partition ends', async () => 
     expect((await site.size()).bytes).toBeLessThan(20 * KIB),
   );
   expect(await site.run('select pad from d.s')).toEqual([['new']]);
-});
-
-test('a limit needs its feature level', async () => {
-  const { first } = await startCluster({ level: Level.sizeLimits - 1 });
-  await sql(first, 'create database d');
-  for (const text of ['create database e max_size 1GB', 'alter database d max_size 1GB'])
-    await expect(sql(first, text)).rejects.toThrow('not upgraded yet');
 });

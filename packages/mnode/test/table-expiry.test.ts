@@ -243,12 +243,3 @@ test('neither the mnode nor a vnode follows a clock that jumps', async () => {
     server.vnodes.expiredTables({ ...requestFor(vgId, uid), nowMs: clock.now() }),
   ).rejects.toMatchObject({ detail: expect.stringContaining('retention clock') });
 });
-
-test('the options wait for the feature level', async () => {
-  const { server } = await openWithTables(new ManualClock(), 'expire_tables 0', {
-    maxFeatureLevel: 35,
-  });
-  onTestFinished(() => server.close());
-  for (const sql of ['alter database d expire_tables 1', 'alter table a ttl 1'])
-    await expect(server.sql(sql)).rejects.toThrow('not upgraded');
-});

@@ -85,19 +85,3 @@ test('a continuous query copies TIMESTAMP tags, also one that is added later', a
     ).toEqual([[TAGS[0]![1], '1970-01-01T00:00:00.000000001Z']]),
   );
 });
-
-test('below feature level 36 they are refused, and the rest works', async () => {
-  const old = await startDnode({ maxFeatureLevel: 35 });
-  await run(old, 'create database d');
-  for (const tail of ["comment 'x'", 'tags (built timestamp)'])
-    await expect(run(old, `create table d.t (ts timestamp, v int) ${tail}`)).rejects.toThrow(
-      'needs feature level 36',
-    );
-  for (const table of ['a', 'b', 'c'])
-    await run(old, `create table d.${table} (ts timestamp, v int compress 'lz4') comment '' ttl 0`);
-  await run(old, 'insert into d.b values (now, 7)');
-  await run(old, 'drop table d.a, d.b, d.c');
-  expect(await run(old, 'show d.vgroups')).toEqual([]);
-  await run(old, 'undrop table d.b');
-  expect(await run(old, 'select v from d.b')).toEqual([[7]]);
-});

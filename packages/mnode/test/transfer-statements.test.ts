@@ -132,12 +132,6 @@ test('their number is bounded', async () => {
   expect(await refusal(SOURCE)).toContain('256 sources and pipes');
 });
 
-test('they are refused during a rolling upgrade', async () => {
-  const { refusal, listed } = await start({ maxFeatureLevel: 35 });
-  expect(await refusal(PIPE)).toContain('a pipe needs feature level 36');
-  expect(await listed()).toEqual([]);
-});
-
 test('only superusers change them, and only readers of the database see them', async () => {
   const { sql, run, refusal, listed } = await start();
   await run("create user ann pass 'x'", PIPE);

@@ -1,7 +1,8 @@
 import { crc32 } from 'node:zlib';
 import { silentLogger, type FileSystem } from '@tdnode/common';
-import type { MemberChange, SdbRecord } from '@tdnode/contracts';
-import { Sdb, encodeCheckpoint } from '@tdnode/mnode';
+import { OLDEST_LEVEL, type MemberChange, type SdbRecord } from '@tdnode/contracts';
+import { Sdb } from '@tdnode/mnode';
+import { encodeCheckpoint } from '@tdnode/mnode/encode-checkpoint';
 import {
   bootstrapReplica,
   type ConfigChange,
@@ -107,6 +108,8 @@ export class MnodeProcess implements SimProcess {
       const before = replica.lastVersion;
       operation.state = 'refused';
       const proposed = this.#sdb.propose([
+        // Without a level, the store writes no checkpoints.
+        { kind: 'setFeatureLevel', level: OLDEST_LEVEL },
         ...recordsFor(operation),
         ...tableRecordsFor(this.#sdb.state, operation),
       ]);

@@ -63,7 +63,7 @@ export * from './schema-growth.ts';
 export { InsertParser } from './insert/insert-parser.ts';
 export type { InsertContext } from './insert/insert-parser.ts';
 export { isInsertSelect, ruleOfInsert } from './insert/insert-select.ts';
-export { awaitsSelect, hasEnclosedJoin, outlineOf } from './parser/outline.ts';
+export { awaitsSelect, outlineOf } from './parser/outline.ts';
 export {
   addDuration,
   convertInserted,

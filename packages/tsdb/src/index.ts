@@ -16,7 +16,6 @@ export { backgroundPrefetcher, type BackgroundSteps } from './prefetch/backgroun
 export { withLoadedFiles } from './prefetch/whole-files.ts';
 export { OpenFiles } from './manifest/open-files.ts';
 export { CacheEntry, PageCache } from './segment/page-cache.ts';
-export { statedFormat } from './segment/footer.ts';
 export type { SegmentFormat } from './segment/segment-types.ts';
 export type { Extract, ExtractPiece } from './extract/extract.ts';
 export type { PinnedSegments } from './manifest/pinned-segments.ts';

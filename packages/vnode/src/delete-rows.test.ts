@@ -69,9 +69,10 @@ test('a delete that is sent again spares the rows that were written since', () =
 });
 
 test('a change above the feature level is not logged', () => {
-  const host = new SoleVnode({}, { featureLevel: () => Level.tableExpiry - 1 });
+  const host = new SoleVnode({}, { featureLevel: () => Level.exactMerges - 1 });
   const { lastVersion } = host.vnode.replica;
-  expect(errorCodeOf(() => host.change({ kind: 'seal', uids: [A] }))).toBeDefined();
+  const change = { kind: 'inheritRemoval', uid: METERS, removedBefore: 1 } as const;
+  expect(errorCodeOf(() => host.change(change))).toBeDefined();
   expect(host.vnode.replica.lastVersion).toBe(lastVersion);
 });
 

@@ -26,7 +26,6 @@ import {
   reportIfBug,
 } from '@tdnode/common';
 import {
-  Level,
   RecordType,
   changeList,
   decodeChanges,
@@ -48,16 +47,6 @@ const ACKNOWLEDGED_WHEN_FINAL: ReadonlySet<Change['kind']> = new Set([
   'setTag',
   'copy',
 ]);
-
-/**
- * Kinds of changes that a sender adds by itself, and only once the cluster has the given feature
- * level. Receiving one therefore proves that level.
- */
-const LEVEL_PROOFS: Partial<Record<Change['kind'], number>> = {
-  once: Level.changeIds,
-  guardTags: Level.tagHistories,
-  announced: Level.tagHistories,
-};
 
 /**
  * Executes the writes in order. Failures are stored in each write's `error` instead of being
@@ -183,7 +172,7 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
       mustBeFinal = changes.some(({ kind }) => ACKNOWLEDGED_WHEN_FINAL.has(kind));
       const id = changes.at(-1);
       if (id?.kind === 'once' && vnode.meta.senders.hasPassed(id)) changes = makeEmpty(write);
-      requireRepresentable(changeList, changes, provenLevel(vnode, changes));
+      requireRepresentable(changeList, changes, vnode.featureLevel);
       vnode.meta.check(changes);
     } catch (error) {
       write.error = error instanceof CorruptionError ? malformedMessage(error.what) : error;
@@ -194,16 +183,6 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     vnode.appliedVersion = write.version;
     if (mustBeFinal) awaitFinal(vnode, write);
   }
-}
-
-/**
- * The cluster's feature level, raised to any that the changes prove. A sender may learn of a new
- * level a moment before this dnode does.
- */
-function provenLevel({ featureLevel }: Vnode, changes: readonly Change[]): number {
-  let level = featureLevel;
-  for (const { kind } of changes) level = Math.max(level, LEVEL_PROOFS[kind] ?? 0);
-  return level;
 }
 
 /**

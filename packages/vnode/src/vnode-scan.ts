@@ -88,7 +88,7 @@ export class VnodeScan implements Scan, TableSets {
     if (this.#readsExpired) return -Infinity;
     if (schemaUid !== this.#lastUid) {
       this.#lastUid = schemaUid;
-      this.#lastCutoff = this.#cutoffs.get(schemaUid) ?? this.#vnode.retention.cutoff(schemaUid);
+      this.#lastCutoff = this.#cutoffs.get(schemaUid) ?? this.#vnode.retention.keptFrom(schemaUid);
       this.#cutoffs.set(schemaUid, this.#lastCutoff);
     }
     return this.#lastCutoff;

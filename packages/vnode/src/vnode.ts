@@ -45,7 +45,6 @@ import { replicationStats } from './replication/stats.ts';
 import { WaitingWrites } from './replication/waiting-writes.ts';
 import { Remover } from './retention/remover.ts';
 import { Retention } from './retention/retention.ts';
-import { segmentFormatOf } from './segment-format.ts';
 import { VnodeTableStates, type SegmentSpace } from './segment-space.ts';
 import { UndoLog } from './undo/undo-log.ts';
 import { spaceOf } from './vnode-space.ts';
@@ -65,8 +64,6 @@ export interface VnodeServices {
   readonly cache?: PageCache;
   /** Whether the online dnodes agree with this one's clock; omitted: there are no others. */
   readonly clocksAgree?: () => boolean;
-  /** Counts the mnode's confirmations that this dnode's vnodes have the current options. Omitted: there is no mnode. */
-  readonly optionConfirmations?: () => number;
   /** The cluster's feature level; omitted: that of this build. */
   readonly featureLevel?: () => number;
   /** Bytes of WAL that are kept for the archive, at most; omitted or 0: nothing is archived. */
@@ -416,11 +413,6 @@ export class Vnode {
     return this.#services.featureLevel?.() ?? BUILD_LEVEL;
   }
 
-  /** See `VnodeServices.optionConfirmations`. */
-  get optionConfirmations(): number | undefined {
-    return this.#services.optionConfirmations?.();
-  }
-
   /** Called by the replica's state machine. */
   roleChanged(role: Role, term: number): void {
     this.#services.replication.onRole(this.#config.vgId, role, term);
@@ -595,7 +587,6 @@ function openFiles({ services, folder, config, loadedMeta }: Opening): VnodeFile
     options: config.options,
     clock,
     logger,
-    segmentFormat: () => segmentFormatOf(services),
     ...(openFiles === undefined ? {} : { openFiles }),
     ...(cache === undefined ? {} : { cache }),
   };

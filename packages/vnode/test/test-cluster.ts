@@ -9,7 +9,6 @@ import {
   type Random,
   type VgId,
 } from '@tdnode/common';
-import { BUILD_LEVEL } from '@tdnode/contracts';
 import type { Scan } from '@tdnode/query';
 import { ARBITRATOR, Arbitrator } from '@tdnode/sync';
 import { FaultyFileSystem, ManualClock, MemoryFileSystem, SlowDisk } from '@tdnode/testkit';
@@ -92,8 +91,6 @@ export class TestCluster {
   watchesDisks = false;
   /** Whether dnodes started from now on have a simulated cache, whose loads take a step of the clock. */
   hasSlowDisks = false;
-  /** The cluster's feature level as the dnodes know it. */
-  featureLevel = BUILD_LEVEL;
   /** Scrub rate of dnodes started from now on, in bytes per second. */
   scrubRate = 0;
   /** Memory ledgers for dnodes started from now on, by id. Others have no limit. */
@@ -125,7 +122,6 @@ export class TestCluster {
       scheduler: this.#scheduler(incarnation),
       runFragment: readAll,
       hasArbitrator: () => this.hasArbitrator,
-      featureLevel: () => this.featureLevel,
       scrubRate: this.scrubRate,
       ledger: this.ledgers.get(id) ?? MemoryLedger.of(1),
       ...(isIdentified ? { dnodeId: id } : {}),

@@ -191,12 +191,6 @@ test('an integer that is written while its column becomes DOUBLE is reported, an
   }
 });
 
-test('widening waits for the feature level', async () => {
-  const { server } = await openWithTables(new ManualClock(), '', { maxFeatureLevel: 35 });
-  onTestFinished(() => server.close());
-  await expect(server.sql('alter table m modify column v bigint')).rejects.toThrow('not upgraded');
-});
-
 const CLIENT = { user: 'root', password: '', pathDb: 'd', signal: undefined, clientAddress: '' };
 
 test('a write that a widening overtakes is converted again', async () => {

@@ -47,8 +47,3 @@ export function offsetsOf(positions: Iterable<readonly [number, FeedPosition]>):
     history === undefined ? [vgId, offset] : [vgId, offset, history],
   );
 }
-
-/** Returns the offsets in the form that all dnodes of a cluster at this feature level can read. */
-export function offsetsAtLevel(offsets: FeedOffsets, level: number): FeedOffsets {
-  return level >= 36 ? offsets : offsets.map(([vgId, offset]) => [vgId, offset]);
-}

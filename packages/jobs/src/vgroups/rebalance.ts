@@ -93,7 +93,7 @@ export async function balanceDatabase(context: Context, job: Job, name: string):
   const { planner } = cluster;
   const db = dbByName(context, name);
   const { made, obstacle } = await planner.splits.during(db, async () => {
-    const records = spreadRecords(stateOf(context), db);
+    const records = spreadRecords(db);
     if (records.length > 0) await commit(context, records);
     await untilMovesEnd(context, job, name);
     const layout = planner.layout();

@@ -28,7 +28,7 @@ export interface PasswordHash {
 
 /**
  * Formats a hash as `create user` accepts it in place of a password. No password may have
- * this format. The verifier follows the hash's padding, where earlier releases stop reading.
+ * this format. The hashes in dumps of release 0.2.0 have no verifier.
  */
 export function writeHash({ salt, hash, verifier }: PasswordHash): string {
   const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');

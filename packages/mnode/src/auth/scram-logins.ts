@@ -59,8 +59,8 @@ export async function provesDefaultPassword(
 }
 
 /**
- * With the public default password, root is created before the cluster has the feature level that
- * can store a verifier. That password's verifier can be computed instead.
+ * In a cluster that an old release has created, root has no verifier until its password is changed.
+ * That of the public default password can be computed instead.
  */
 async function hasInitialPassword({ root, logins }: ScramContext): Promise<boolean> {
   if (root.verifier !== undefined) return false;

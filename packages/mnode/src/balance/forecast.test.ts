@@ -82,28 +82,24 @@ test('splits stay within the rule, and within the disks', () => {
 });
 
 /** One vgroup on a disk of 100 MiB. Undo files make a whole copy 1 MiB larger than its rows. */
-function onSmallDisk(mib: number, usedMib: number, hasPartialSplits = true) {
+function onSmallDisk(mib: number, usedMib: number) {
   const db = balanceDatabase([vgroup(2, [1], { bytes: mib * MIB, copyBytes: (mib + 1) * MIB })]);
   const dnode = balanceDnode(1, withDisk(100 * MIB, usedMib * MIB));
-  return [Layout.of({ ...balanceInput([dnode], [db]), hasPartialSplits }), db] as const;
+  return [Layout.of(balanceInput([dnode], [db])), db] as const;
 }
 
 test.each([
-  [24, 25, true, [6, 6, 6], /^$/],
-  [24, 25, false, [25], /^dnode 1 has no room for 75 MiB within 80 %/],
-  [48, 49, true, [24], /room for 36 MiB/],
-  [24, 70, true, [], /room for 12 MiB/],
+  [24, 25, [6, 6, 6], /^$/],
+  [48, 49, [24], /room for 36 MiB/],
+  [24, 70, [], /room for 12 MiB/],
   // The part would fit, but its old rows could never be freed.
-  [52, 53, true, [], /room for 26 MiB .* and 26 MiB more to compact the old vgroup$/],
-])(
-  '%i MiB for four cores, on a disk at %i, partial: %s, copies %j',
-  (mib, used, isPartial, copies, obstacle) => {
-    const rule = { least: 4, most: 4, maySplit: () => true };
-    const { splits, blocked } = forecast(...onSmallDisk(mib, used, isPartial), rule);
-    expect(splits.map(({ bytes }) => bytes / MIB)).toEqual(copies);
-    expect(blocked?.obstacle ?? '').toMatch(obstacle);
-  },
-);
+  [52, 53, [], /room for 26 MiB .* and 26 MiB more to compact the old vgroup$/],
+])('%i MiB for four cores, on a disk at %i, copies %j', (mib, used, copies, obstacle) => {
+  const rule = { least: 4, most: 4, maySplit: () => true };
+  const { splits, blocked } = forecast(...onSmallDisk(mib, used), rule);
+  expect(splits.map(({ bytes }) => bytes / MIB)).toEqual(copies);
+  expect(blocked?.obstacle ?? '').toMatch(obstacle);
+});
 
 test('ordered splits may fill a disk further, and fewer of them are still equal', () => {
   const intoFour = (used: number) => splitsInto(...onSmallDisk(20, used), 3);

@@ -6,7 +6,7 @@ import type { BalanceDatabase, PlannedMove } from './input.ts';
 import type { Layout, Piece, VgroupPiece } from './layout.ts';
 import { sumOf } from './shares.ts';
 import type { Purpose } from './space.ts';
-import { rewritesOf, splitCopyBytes, splitRoomText } from './split-space.ts';
+import { rewritesOf, splitRoomText } from './split-space.ts';
 import { scaled, shareOf, totalOf } from './weights.ts';
 
 /** Splits cannot be undone, so more of them must lower the skew by this share. */
@@ -269,7 +269,7 @@ function divide(layout: Layout, piece: VgroupPiece, into: number): Division {
     const share = moved / vgroup.tables;
     const weight = scaled(piece.weight, share);
     for (const source of replicas) layout.evenness.apply(db.name, { weight, source, target: 0 });
-    const copyBytes = splitCopyBytes(vgroup, share * vgroup.bytes, layout.input.hasPartialSplits);
+    const copyBytes = Math.ceil(share * vgroup.bytes);
     added.push({ db, vgId: vgroup.vgId, parts, weight, copyBytes, replicas: [] });
     tables -= moved;
   }

@@ -64,8 +64,6 @@ export interface BalanceInput {
   /** See `dnodesAwaitingDisk`. */
   readonly awaitingDisk: readonly number[];
   readonly mnodeEqualVnodeNum: number;
-  /** Whether a split copies only the tables that move. */
-  readonly hasPartialSplits: boolean;
 }
 
 export interface PlannedMove extends Copy {

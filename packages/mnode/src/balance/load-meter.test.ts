@@ -84,20 +84,14 @@ test('after a split, the rows that both vgroups have count once', () => {
     [750, 300],
     [250, 100],
   ]);
-  expect(
-    newMeter()
-      .of(db)
-      .map(({ isSizeKnown }) => isSizeKnown),
-  ).toEqual([false, false]);
-
   expect(meter.of(db)[1]!.recentRowsPerSecond).toBeCloseTo(100);
 
-  // The compaction has ended, but its report is late.
-  db.vgroups[1]!.marks = { ...NO_MARKS, parent: 2 };
+  // The vnodes have not measured the moved tables yet.
   write(1, {});
   expect(meter.of(db).map(({ bytes }) => bytes)).toEqual([750, 250]);
+  report(2, { storage: 900 });
   report(3, { storage: 300 });
-  write(3, {});
+  write(10, {});
   for (const one of [meter, newMeter()])
     expect(one.of(db).map(({ bytes }) => bytes)).toEqual([900, 300]);
 });

@@ -25,9 +25,6 @@ const PERIOD_MS = 15_000;
 const USUAL_ROW_BYTES = 16;
 const TELLING_ROWS = 1000;
 
-/** Samples for which reports may still have the size from before a compaction. */
-const STALE_SAMPLES = 3;
-
 /**
  * The number of samples after a split for which reported sizes are ignored, since the vnode needs
  * time to measure the tables that have moved.
@@ -173,30 +170,19 @@ export class LoadMeter {
 
   #measureSizes({ vgroups }: DbState, reports: readonly (VnodeReport | undefined)[]): void {
     const rowBytes = rowBytesIn(reports.filter((report) => report !== undefined));
-    const perTable = new Map<number, number | undefined>();
-    // The newest vgroup comes first, because its bytes per table serve as the estimate for the
-    // vgroup that it was split from.
-    for (let i = vgroups.length - 1; i >= 0; i--) {
-      const { vgId, tables, marks } = vgroups[i]!;
-      const sample = this.#samples.get(vgroups[i]!)!;
+    for (const [i, vgroup] of vgroups.entries()) {
+      const { tables } = vgroup;
+      const sample = this.#samples.get(vgroup)!;
       const report = reports[i];
       const reported = report && sizeOf(report, rowBytes);
-      // Until an upgrade is finished, vnodes report only the size of all their files.
-      const mustGuess = report !== undefined && report.space === undefined;
-      if (mustGuess && (marks.hasMovedTables || marks.needsCompaction))
-        sample.staleSamples = STALE_SAMPLES;
       if (sample.staleSamples === 0 && reported !== undefined) {
         sample.bytes = reported;
         sample.bytesPerTable = reported / Math.max(1, tables);
       } else {
-        const ofSibling =
-          mustGuess && marks.hasMovedTables ? perTable.get(marks.lastSplit) : undefined;
-        sample.bytesPerTable = ofSibling ?? sample.bytesPerTable;
         const estimate =
           sample.bytesPerTable === undefined ? reported : sample.bytesPerTable * tables;
         sample.bytes = Math.min(estimate ?? 0, reported ?? Infinity);
       }
-      perTable.set(vgId, sample.bytesPerTable);
     }
   }
 
@@ -257,13 +243,9 @@ function rowsBetween(
   before: VnodeReport | undefined,
   after: VnodeReport | undefined,
 ): number | undefined {
-  if (before === undefined || after === undefined) return undefined;
+  if (before?.usage === undefined || after?.usage === undefined) return undefined;
   if (before.replicaId !== after.replicaId || before.term !== after.term) return undefined;
-  // Earlier releases report only the stored rows, which misses those that replace others.
-  const hasCounts = before.usage !== undefined && after.usage !== undefined;
-  const rows = hasCounts
-    ? after.usage.writtenRows - before.usage.writtenRows
-    : after.rows - before.rows;
+  const rows = after.usage.writtenRows - before.usage.writtenRows;
   return rows < 0 ? undefined : rows;
 }
 

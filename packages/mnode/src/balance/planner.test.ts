@@ -1,6 +1,5 @@
 /** The planner with its measurements and statements, on fake dnodes in virtual time. */
 import { ErrorCode, errorMessageOf, stateSupertableName, stateTableName } from '@tdnode/common';
-import { versionWithLevel } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
 import { withDisk } from '../testing/balance-input.ts';
@@ -8,13 +7,11 @@ import { ClusterHarness } from '../testing/cluster-harness.ts';
 import { ensureChildren, rootSession } from '../testing/harness.ts';
 
 const MIB = 2 ** 20;
-const version = versionWithLevel(defaultMnodeConfig.version);
 const withoutBalance = { cluster: { ...defaultMnodeConfig.cluster, balance: 0 } };
 
 /** Only dnode 1 has an mnode. */
 async function clusterOf(size: number, config: Partial<MnodeConfig> = {}): Promise<ClusterHarness> {
-  const harness = await ClusterHarness.open(1, { version, ...config });
-  harness.first.version = version;
+  const harness = await ClusterHarness.open(1, config);
   await growTo(harness, size);
   await harness.run(3);
   return harness;
@@ -22,7 +19,7 @@ async function clusterOf(size: number, config: Partial<MnodeConfig> = {}): Promi
 
 async function growTo(harness: ClusterHarness, size: number): Promise<void> {
   for (let id = harness.cluster.dnodes.length + 1; id <= size; id++)
-    await harness.join(`h${id}:6030`, (dnode) => (dnode.version = version));
+    await harness.join(`h${id}:6030`);
 }
 
 async function balanceOf(harness: ClusterHarness) {
@@ -36,10 +33,10 @@ async function balanceOf(harness: ClusterHarness) {
 
 async function writeFor(harness: ClusterHarness, seconds: number, rowsPerSecond: number) {
   const { loads } = harness.cluster;
-  await harness.run(
-    seconds,
-    () => void loads.set(2, { rows: (loads.get(2)?.rows ?? 0) + rowsPerSecond / 10 }),
-  );
+  await harness.run(seconds, () => {
+    const writtenRows = (loads.get(2)?.usage?.writtenRows ?? 0) + rowsPerSecond / 10;
+    loads.set(2, { usage: { writtenRows, memoryRows: 0, memoryBytes: 0 } });
+  });
 }
 
 test('replicas and leaders of a database with vgroups follow a cluster from three dnodes to six', async () => {
@@ -231,9 +228,7 @@ test('a disk whose report lags behind a move is not filled twice', async () => {
   const harness = await clusterOf(1);
   await harness.fill('d', 8, 'vgroups 8');
   for (let vgId = 2; vgId < 10; vgId++) harness.cluster.loads.set(vgId, { storage: 10 * MIB });
-  await harness.join('h2:6030', (dnode) =>
-    Object.assign(dnode, { version }, withDisk(100 * MIB, 65 * MIB)),
-  );
+  await harness.join('h2:6030', (dnode) => Object.assign(dnode, withDisk(100 * MIB, 65 * MIB)));
   await harness.run(6);
   expect(harness.copies()).toEqual({ 1: 7, 2: 1 });
 });

@@ -1,5 +1,5 @@
 /** When a move gives up its source, and whether that copy stays in vnode_bak. */
-import { BUILD_LEVEL, Level, versionWithLevel, type VerificationReport } from '@tdnode/contracts';
+import type { VerificationReport } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
 import { judgeRemainingCopies, type Copies } from './remaining-copies.ts';
@@ -11,11 +11,10 @@ const BEYOND_REPAIR = { ...REPAIRING, isBeyondRepair: true };
 const DISK = { folder: '/d', reason: '', totalBytes: 9e12, freeBytes: 8e12, errors: 0, probeMs: 1 };
 
 /** One vgroup among three dnodes, whose verifications do not end by themselves. */
-async function open(replica: number, level = BUILD_LEVEL): Promise<ClusterHarness> {
+async function open(replica: number): Promise<ClusterHarness> {
   const harness = await ClusterHarness.open();
   await harness.join('h2:6030');
   await harness.join('h3:6030');
-  for (const dnode of harness.cluster.dnodes) dnode.version = versionWithLevel('2.1.2.0', level);
   await harness.fill('d', 1, `replica ${replica}`);
   await report(harness, HALF_READ);
   return harness;
@@ -39,8 +38,8 @@ async function shownWait(harness: ClusterHarness): Promise<unknown> {
   return (await harness.sql('show cluster vnodes'))[0]!.at(-1);
 }
 
-async function lowered(replica: number, level?: number): Promise<ClusterHarness> {
-  const harness = await open(replica, level);
+async function lowered(replica: number): Promise<ClusterHarness> {
+  const harness = await open(replica);
   await harness.sql(`alter database d replica ${replica - 1}`);
   await harness.run(3);
   return harness;
@@ -91,11 +90,6 @@ test('a replica whose host dies during the wait is removed instead', async () =>
   expect(harness.cluster.vgroups.get(2)!.members.voters).toEqual(others);
 });
 
-test('below the feature level, nothing is verified and the copy is kept', async () => {
-  const harness = await lowered(2, Level.verifiedCopies - 1);
-  expect(counts(harness)).toEqual({ replicas: 1, kept: 1, verifications: 0 });
-});
-
 test.each([1, 2])(
   'a move of one of %i replicas reads nothing twice, and frees its source',
   async (replica) => {
@@ -109,11 +103,10 @@ test.each([1, 2])(
 );
 
 test.each([
-  { level: BUILD_LEVEL, disk: 'ok', replicas: 2 },
-  { level: BUILD_LEVEL, disk: 'full', replicas: 1 },
-  { level: Level.runningReads - 1, disk: 'ok', replicas: 1 },
-] as const)('a replica that queries still read: %j', async ({ level, disk, replicas }) => {
-  const harness = await open(2, level);
+  { disk: 'ok', replicas: 2 },
+  { disk: 'full', replicas: 1 },
+] as const)('a replica that queries still read: %j', async ({ disk, replicas }) => {
+  const harness = await open(2);
   for (const dnode of harness.cluster.dnodes) dnode.runningReads = 1;
   await harness.sql('alter database d replica 1');
   await report(harness, READ);
@@ -139,7 +132,6 @@ const USUAL = {
   remaining: SERVING,
   target: 0,
   verification: READ,
-  canVerify: true,
 };
 
 test.each([
@@ -152,12 +144,6 @@ test.each([
   ['the other is quarantined', 'wait', { remaining: QUARANTINED }],
   ['the other has not begun to verify', 'wait', { verification: undefined }],
   ['the other has just been copied', 'verified', { verification: undefined, target: 2 }],
-  ['the other cannot verify', 'unverified', { canVerify: false }],
-  [
-    'the other cannot verify, and is beyond repair',
-    'unverified',
-    { canVerify: false, remaining: { ...SERVING, damaged: BEYOND_REPAIR } },
-  ],
   ['the other reports damage', 'wait', { remaining: { ...SERVING, damaged: REPAIRING } }],
   [
     'the other is beyond repair',
@@ -181,14 +167,14 @@ test.each([
 );
 
 function verdictOf(changed: object): string {
-  const { source, sourceDnode, remaining, target, verification, canVerify } = {
+  const { source, sourceDnode, remaining, target, verification } = {
     ...USUAL,
     ...changed,
   };
   const copies = {
     move: { source: 1, target },
     members: { voters: [1, 2] },
-    verifications: canVerify ? new Map([[2, verification]]) : undefined,
+    verifications: new Map([[2, verification]]),
     isUsable: (id) => id === 2 || sourceDnode === 'usable',
     isGone: (id) => id === 1 && sourceDnode === 'gone',
     vnode: (id) => (id === 1 ? source : remaining),
@@ -197,9 +183,9 @@ function verdictOf(changed: object): string {
 }
 
 test.each([
-  [new Map(), SERVING, { kind: 'wait', verifies: [3] }],
-  [undefined, SERVING, { kind: 'unverified' }],
-  [undefined, undefined, { verifies: [], why: expect.stringContaining('may need dnode 3') }],
+  [[], SERVING, { kind: 'wait', verifies: [3] }],
+  [[[3, READ]], SERVING, { kind: 'verified' }],
+  [[], undefined, { verifies: [], why: expect.stringContaining('may need dnode 3') }],
 ])(
   'while the target is being repaired, a third replica decides: case %#',
   (verifications, third, verdict) => {
@@ -207,7 +193,7 @@ test.each([
     const copies = {
       move: { source: 1, target: 2 },
       members: { voters: [1, 2, 3] },
-      verifications,
+      verifications: new Map(verifications),
       vnode: (id) => reports[id - 1],
     } as Copies;
     expect(judgeRemainingCopies(copies)).toMatchObject(verdict);

@@ -10,11 +10,8 @@ export interface Copies {
   readonly move: Move;
   /** The membership in the leader's log. */
   readonly members: VgroupMembers;
-  /**
-   * By dnode, the progress of the verifications that this move has started. Undefined if the
-   * cluster's feature level allows none.
-   */
-  readonly verifications?: ReadonlyMap<number, VerificationReport> | undefined;
+  /** By dnode, the progress of the verifications that this move has started. */
+  readonly verifications: ReadonlyMap<number, VerificationReport>;
   /** Whether a dnode is online, has a writable disk and is not being dropped. */
   isUsable(dnodeId: number): boolean;
   /** Whether a dnode is offline and being dropped, so that its replica will not return. */
@@ -37,9 +34,7 @@ type CopyState =
   | 'verifying'
   | 'repairing'
   /** It has all that the other replicas could supply, and still lacks rows. */
-  | 'beyondRepair'
-  /** No damage is known, and it cannot be asked to look for any. */
-  | 'unchecked';
+  | 'beyondRepair';
 
 /** Applies the rule to a move whose source is a voter, as is its target if it has one. */
 export function judgeRemainingCopies(copies: Copies): Verdict {
@@ -55,13 +50,11 @@ export function judgeRemainingCopies(copies: Copies): Verdict {
     remaining.find((id) => stateOfCopy(copies, id) === state);
   // A source that is offline or quarantined may have writes that no other replica has received.
   if (firstIn('sound') !== undefined) return { kind: isAbsent(source) ? 'unverified' : 'verified' };
-  if (firstIn('unchecked') !== undefined) return { kind: 'unverified' };
 
-  const verifies =
-    copies.verifications === undefined ? [] : remaining.filter((id) => id !== move.target);
+  const verifies = remaining.filter((id) => id !== move.target);
   const verifying = firstIn('verifying');
   if (verifying !== undefined) {
-    const percent = copies.verifications?.get(verifying)?.percent ?? 0;
+    const percent = copies.verifications.get(verifying)?.percent ?? 0;
     return {
       kind: 'wait',
       why: `dnode ${verifying} is verifying its files (${percent}%)`,
@@ -103,17 +96,12 @@ export function repairText(copies: Copies, dnodeId: number): string {
 
 function stateOfCopy(copies: Copies, dnodeId: number): CopyState {
   const { move, verifications } = copies;
-  const verification = verifications?.get(dnodeId);
+  const verification = verifications.get(dnodeId);
   // The target needs no verification: it has received all its files during this move, and the
   // transfer checked them.
   const isRead = dnodeId === move.target || verification?.isComplete === true;
-  const canVerify = verifications !== undefined;
   const damaged = verification?.damaged ?? copies.vnode(dnodeId)?.damaged;
-  if (damaged === undefined) {
-    if (isRead) return 'sound';
-    return canVerify ? 'verifying' : 'unchecked';
-  }
+  if (damaged === undefined) return isRead ? 'sound' : 'verifying';
   // Files that were not read yet may have more damage, which the source could repair.
-  const mayFindMore = canVerify && !isRead;
-  return damaged.isBeyondRepair && !mayFindMore ? 'beyondRepair' : 'repairing';
+  return damaged.isBeyondRepair && isRead ? 'beyondRepair' : 'repairing';
 }

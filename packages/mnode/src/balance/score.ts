@@ -61,7 +61,7 @@ export function isShortOfSpace({ load }: Pick<ScoredDnode, 'load'>): boolean {
   return load.disk >= 100;
 }
 
-/** Returns what `minimalDataDirGB` asks of one of a dnode's disks; 0 if its release does not say. */
+/** Returns what `minimalDataDirGB` asks of one of a dnode's disks; 0 before its first report. */
 export function minimalFreeBytesOf(
   { reserveBytes = 0 }: Pick<ScoredDnode, 'reserveBytes'>,
   { account }: Pick<DiskReport, 'account'>,

@@ -35,7 +35,7 @@ export type Purpose = keyof typeof LIMITS;
  */
 const SMALL_COPY_SHARE = 0.02;
 
-/** Stands in for the disk of a release that reports only a percentage. */
+/** Stands in for the disk of a dnode that has reported the size of no working disk. */
 const UNKNOWN_DISK_BYTES = 2 ** 50;
 
 type Disk = Pick<DiskReport, 'totalBytes' | 'freeBytes' | 'account'>;
@@ -88,7 +88,7 @@ export class Space {
     const room = Math.max(
       ...disksOf(dnode).map((disk) => roomOn(dnode, disk, FULL_SHARE) + borrowedOn(disk)),
     );
-    // A dnode of an earlier release says that it is short of space, but not by how much.
+    // The dnode says that it is short of space, and the figures of its disks do not show by how much.
     if (room >= 0 && isShortOfSpace(dnode)) return Infinity;
     return Math.max(0, -room - (this.#outgoing.get(dnode.id) ?? 0));
   }

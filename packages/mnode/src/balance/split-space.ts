@@ -13,19 +13,6 @@ const MAX_REWRITE_BYTES = 8192 * MIB;
 /** By dnode, the space that new vgroups must leave for rewriting the old ones without the moved tables. */
 export type Rewrites = ReadonlyMap<number, number>;
 
-/**
- * Returns the bytes that are copied to a new vgroup with `partBytes` of live rows. With
- * `isExtracted`, only those rows are copied. Otherwise the whole old vgroup is, including its other
- * tables, undo files and retained WAL.
- */
-export function splitCopyBytes(
-  whole: Pick<BalanceVgroup, 'copyBytes'>,
-  partBytes: number,
-  isExtracted: boolean,
-): number {
-  return isExtracted ? Math.ceil(partBytes) : whole.copyBytes;
-}
-
 /** `bytes` is what each old vgroup keeps. Rewrites on one dnode can take turns, so the largest counts. */
 export function rewritesOf(kept: readonly Pick<BalanceVgroup, 'replicas' | 'bytes'>[]): Rewrites {
   const rewrites = new Map<number, number>();

@@ -39,6 +39,7 @@ function vgroupOf({
     leader: Number(leader),
     members: { version: 1, voters, learners },
     wanted,
+    verifications: new Map(voters.map((id) => [id, { isComplete: true, percent: 100 }])),
     isUsable: (id) => !offline.includes(id),
     vnode(id) {
       const [role, version] = vnodes[id] ?? [];

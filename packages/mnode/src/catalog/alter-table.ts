@@ -107,10 +107,10 @@ async function alter(
       'the schema is locked',
       `${table.name} has schema_lock 1; to allow the change, run: ${sql}`,
     );
-  if (action.kind === 'addTag') checkTimestampTags(context, action.columns, session);
+  if (action.kind === 'addTag') checkTimestampTags(action.columns, session);
   const entry = db.schemaByUid.get(table.schemaUid)!;
-  const change = changeSchema(context, action, entry, session);
-  const limit = rowLimitOf(context, session, entry.schema.columns);
+  const change = changeSchema(action, entry, session);
+  const limit = rowLimitOf(session, entry.schema.columns);
   if (rowBytes(change.columns) > limit.bytes)
     throw invalidOperation(
       'column length too long',
@@ -171,7 +171,7 @@ async function setOptions(
   options: SetOptions,
 ): Promise<AdminResult> {
   const { keep: days } = options;
-  checkTableOptions(context, options, { name, isSupertable: kind === 'stable', ...schema });
+  checkTableOptions(options, { name, isSupertable: kind === 'stable', ...schema });
   if (days !== undefined) checkSupertableKeep(db, days);
   const kept = days === undefined ? undefined : supertableKeep(context, db, { uid, days });
   const records = [
@@ -225,19 +225,18 @@ export async function replaceSchema(
 }
 
 function changeSchema(
-  context: Context,
   action: Exclude<AlterTableAction, SetTag | SetOptions | HintColumn>,
   entry: SchemaState,
   session: Session,
 ): SchemaChange {
-  const tagLimit = tagLimitOf(context, session, entry.schema.tags);
+  const tagLimit = tagLimitOf(session, entry.schema.tags);
   switch (action.kind) {
     case 'addColumn':
       return addColumn(action.columns, entry);
     case 'dropColumn':
       return dropColumn(action.name, entry);
     case 'modifyColumn':
-      return modifyColumn(context, action.columns, entry);
+      return modifyColumn(action.columns, entry);
     case 'addTag':
       return addTag(action.columns, entry, tagLimit);
     case 'dropTag':
@@ -305,16 +304,12 @@ function intResultColumn(name: string): Column {
   return { name, type: SqlType.INT, bytes: 4, colId: 0 };
 }
 
-function modifyColumn(
-  context: Context,
-  definitions: readonly ColumnDefinition[],
-  entry: SchemaState,
-): SchemaChange {
+function modifyColumn(definitions: readonly ColumnDefinition[], entry: SchemaState): SchemaChange {
   if (definitions.length !== 1) throw invalidOperation('only support one column');
   const { columns } = entry.schema;
   const index = columns.findIndex((column) => column.name === definitions[0]!.name);
   if (index < 0) throw invalidOperation('invalid column name', definitions[0]!.name);
-  const column = widened(context, columns[index]!, definitions[0]!);
+  const column = widened(columns[index]!, definitions[0]!);
   checkHints(column, definitions[0]!.hints);
   const after = columns.with(index, column);
   return { ...unchanged(entry), columns: after, resultColumns: [column] };

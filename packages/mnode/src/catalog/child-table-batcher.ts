@@ -7,7 +7,7 @@ import {
   type TagValue,
 } from '@tdnode/common';
 import type { Session, TableMeta, TaggedSupertable } from '@tdnode/contracts';
-import { noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
+import { noSuchTable, requireDb, type Context } from '../context.ts';
 import { insertLimitsOf, requireCreatable, requireOwnTables } from '../rights/new-tables.ts';
 import { creatorOf } from '../rights/table-limits.ts';
 import type { TableRights } from '../rights/table-rights.ts';
@@ -130,9 +130,7 @@ export class ChildTableBatcher {
     // tag is NULL.
     const { schema } = supertable;
     const places = schema.tags.map(({ colId }) => known.tagIds.indexOf(colId));
-    const creator = isStateTableName(supertable.name)
-      ? undefined
-      : creatorOf(stateOf(context), session);
+    const creator = isStateTableName(supertable.name) ? undefined : creatorOf(session);
     const children = tables.map(({ name, tags }) => {
       return { name, supertable, schema, creator, tags: places.map((at) => tags[at] ?? null) };
     });

@@ -62,7 +62,7 @@ export async function createChildTables(
   const byDb = new Map<DbState, NewChild[]>();
   const { entries } = statement;
   const convert = tagConverter(context, session, 'illegal value or data overflow');
-  const creator = creatorOf(stateOf(context), session);
+  const creator = creatorOf(session);
   for (const entry of entries) {
     const db = requireDb(context, entry.table.db, session);
     checkTableName(entry.table.name);
@@ -74,7 +74,7 @@ export async function createChildTables(
     if (db.schemaByUid.get(supertable.uid) !== supertable)
       throw invalidOperation('a table and its supertable must be in the same database');
     const { name } = entry.table;
-    checkTableOptions(context, entry, {
+    checkTableOptions(entry, {
       name,
       isSupertable: false,
       columns: supertable.schema.columns,

@@ -1,13 +1,11 @@
 /** The declared options, the effect of `vgroups`, and the `days` of a statement that gives none. */
 import { DB_OPTIONS, errorMessageOf } from '@tdnode/common';
-import { versionWithLevel } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { defaultMnodeConfig } from '../config.ts';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
 import { responseOf, rootSession } from '../testing/harness.ts';
 
-async function createDatabase(harness: ClusterHarness, options: string, level?: number) {
-  for (const dnode of harness.cluster.dnodes) dnode.version = versionWithLevel('2.1.2.0', level);
+async function createDatabase(harness: ClusterHarness, options: string) {
   await harness.run(2);
   await harness.fill('d', 0, options);
   let next = 0;
@@ -81,14 +79,6 @@ test.each(['1025', '4294967300', '9'.repeat(400), '-1', '2.5'])(
     await expect(createDatabase(harness, `vgroups ${count}`)).rejects.toThrow(/option|syntax/i);
   },
 );
-
-test('below its level, vgroups is accepted and not stored, but only once the level is known', async () => {
-  const harness = await ClusterHarness.open();
-  const db = await createDatabase(harness, 'vgroups 4', 36);
-  expect(await db.definition()).not.toContain('VGROUPS');
-  await harness.restartMnode();
-  await expect(harness.sql('create database e vgroups 4')).rejects.toThrow(/not ready/i);
-});
 
 /** A value other than the default for each option that is stored. */
 const UNUSUAL = DB_OPTIONS.filter(({ printed }) => printed !== 'never').map((option) => {

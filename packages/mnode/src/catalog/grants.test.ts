@@ -1,5 +1,5 @@
 /** Grants: their effect, visibility and persistence. */
-import { versionWithLevel, type Session } from '@tdnode/contracts';
+import type { Session } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
 import { responseOf, openHarness, rootSession, type Harness } from '../testing/harness.ts';
@@ -152,7 +152,6 @@ test.each([
   [['drop user u', "create user u pass 'x'", 'grant read on b.* to u'], ['read b']],
 ])('while a database is dropped, %j leaves %j after the undrop', async (meanwhile, expected) => {
   const harness = await ClusterHarness.open(1, { dropGraceMs: 3_600_000 });
-  harness.first.version = versionWithLevel('2.1.2.0');
   await harness.report(harness.first);
   for (const sql of [
     "create user u pass 'x'",

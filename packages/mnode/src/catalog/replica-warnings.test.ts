@@ -1,4 +1,3 @@
-import { versionWithLevel } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
 import { rootSession } from '../testing/harness.ts';
@@ -18,7 +17,6 @@ async function clusterOf(dnodes: number) {
 
 test("create dnode warns from the third on, until its advice is taken, and not of the monitor's database", async () => {
   const { harness, remediesOf } = await clusterOf(1);
-  harness.first.version = versionWithLevel(harness.first.version);
   await harness.run(2);
   for (const name of ['d', '`My db`', 'log']) await harness.sql(`create database ${name}`);
   await harness.sql('create table log.dn (ts timestamp, v int) tags (id int)');

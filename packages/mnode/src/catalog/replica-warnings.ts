@@ -20,7 +20,7 @@ export function withWarning(result: AdminResult, warning: string | undefined): A
 export function existingDatabasesWarning(context: Context): string | undefined {
   const state = stateOf(context);
   const names = [...state.dbs.values()]
-    .filter((db) => db.options.replica === 1 && !followsMnodes(state, db))
+    .filter((db) => db.options.replica === 1 && !followsMnodes(db))
     .map((db) => db.name);
   if (names.length === 0 || maxReplicas(context.cluster) < SAFE_REPLICA) return undefined;
   const subject =

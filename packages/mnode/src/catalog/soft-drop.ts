@@ -1,8 +1,7 @@
 import type { SdbRecord, TableMeta } from '@tdnode/contracts';
-import { stateOf, type Context } from '../context.ts';
+import type { Context } from '../context.ts';
 import { purgeNoteRecords } from '../pipes/pipe-notes.ts';
 import type { DbState } from '../sdb/db-state.ts';
-import { levelInForce } from '../sdb/state.ts';
 
 /**
  * Returns the record for a reversible drop of a table or supertable or, without `table`, of the
@@ -33,5 +32,5 @@ export function finalDropNotes(
   const purges = tables
     .filter((table) => table.db === db.name)
     .map(({ name, stableName = name }) => ({ schema: stableName, droppedAt }));
-  return purgeNoteRecords(db, levelInForce(stateOf(context)), purges);
+  return purgeNoteRecords(db, purges);
 }

@@ -70,15 +70,15 @@ export async function createSupertable(
 ): Promise<AdminResult> {
   const { name } = statement.table;
   checkTableName(name);
-  const columns = defineColumns(statement.columns, rowLimitOf(context, session));
-  checkTimestampTags(context, statement.tags, session);
-  const tags = defineTags(statement.tags, columns, tagLimitOf(context, session));
-  checkTableOptions(context, statement, { name, isSupertable: true, columns });
+  const columns = defineColumns(statement.columns, rowLimitOf(session));
+  checkTimestampTags(statement.tags, session);
+  const tags = defineTags(statement.tags, columns, tagLimitOf(session));
+  checkTableOptions(statement, { name, isSupertable: true, columns });
   const db = dbForNewTable(context, statement, session);
   if (db === undefined) return done;
   // A supertable does not count towards `max_tables`. But a user at the limit may not create one
   // either, or a writer of ever new measurements would never be stopped.
-  requireWithinLimits(stateOf(context), [{ creator: creatorOf(stateOf(context), session) }]);
+  requireWithinLimits(stateOf(context), [{ creator: creatorOf(session) }]);
   const { keep: days } = statement;
   if (days !== undefined) checkSupertableKeep(db, days);
   admitSupertable(context, { columns, tags });
@@ -106,11 +106,11 @@ export async function createTable(
 ): Promise<AdminResult> {
   const { name } = statement.table;
   checkTableName(name);
-  const columns = defineColumns(statement.columns, rowLimitOf(context, session));
-  checkTableOptions(context, statement, { name, isSupertable: false, columns });
+  const columns = defineColumns(statement.columns, rowLimitOf(session));
+  checkTableOptions(statement, { name, isSupertable: false, columns });
   const db = dbForNewTable(context, statement, session);
   if (db === undefined) return done;
-  const creator = creatorOf(stateOf(context), session);
+  const creator = creatorOf(session);
   requireWithinLimits(stateOf(context), [{ creator }]);
   const schemaBytes = schemaMemoryBytes({ columns, tags: [] });
   const places = admitTables(context, db, [{ name, tags: [], schemaBytes }]);

@@ -17,7 +17,7 @@ interface QueryUsage {
 
 const NO_USAGE: QueryUsage = { memoryBytes: 0, cpuMs: 0 };
 
-/** A running query. Its usage is 0 until all dnodes are upgraded. */
+/** A running query. */
 export type ClusterQuery = ListedQuery & { readonly usage: QueryUsage };
 
 /**

@@ -28,13 +28,12 @@ export interface DnodeStatus {
   readonly reason: OfflineReason | '';
   readonly cores: number;
   readonly load: HostLoad;
-  /** Empty before the first report, and below `Level.diskHealth`. */
+  /** Empty before the first report. */
   readonly disks: readonly DiskReport[];
   readonly fitness?: FitnessReport | undefined;
-  /** Its `minimalDataDirGB` and its number of engine threads, from `Level.spreading` on. */
+  /** Its `minimalDataDirGB` and its number of engine threads. */
   readonly reserveBytes?: number;
   readonly engines?: number;
-  /** From `Level.tableMemory` on. */
   readonly memoryLimitBytes?: number | undefined;
   /** By vgId. */
   readonly vnodes: ReadonlyMap<number, VnodeReport>;

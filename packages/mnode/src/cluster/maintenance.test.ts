@@ -1,11 +1,9 @@
 /** Zones, drained dnodes, chosen leaders and repairs, through SQL on fake dnodes. */
 import { ErrorCode, dnodeOf } from '@tdnode/common';
-import { versionWithLevel } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
 import { ClusterHarness, oneTableEach } from '../testing/cluster-harness.ts';
 
-const version = versionWithLevel(defaultMnodeConfig.version);
 const COLUMN = {
   zone: 2,
   drained: 3,
@@ -22,13 +20,11 @@ async function clusterOf(size: number, config: Partial<MnodeConfig> = {}): Promi
   const harness = await ClusterHarness.open(1, {
     ...oneTableEach,
     cluster,
-    version,
     repairDelayMs: 30_000,
     ...config,
   });
-  harness.first.version = version;
   for (let id = 2; id <= size; id++) {
-    await harness.join(`h${id}:6030`, (dnode) => (dnode.version = version));
+    await harness.join(`h${id}:6030`);
     if (id === 3) await harness.fill('d', 3, 'replica 3 quorum 2');
   }
   await harness.run(3);
@@ -56,7 +52,7 @@ test('replicas that share a zone are named, and move apart also with balance 0',
     ...[2, 3, 4].map((id) => ['b', '2,3', 'no', id, 'd', `vgroup ${id} needs 2 of its 3 replicas`]),
   ]);
 
-  await harness.join('h4:6030', (dnode) => void Object.assign(dnode, { version, zone: 'b' }));
+  await harness.join('h4:6030', (dnode) => void Object.assign(dnode, { zone: 'b' }));
   await harness.run(5);
   expect(harness.copies()[4]).toBe(0);
   harness.cluster.byId(4)!.zone = 'c';
@@ -195,12 +191,9 @@ test.for([
   },
 );
 
-test('before the upgrade is complete, only the query for a safe stop works', async () => {
+test('the only dnode cannot stop safely', async () => {
   const harness = await ClusterHarness.open();
-  harness.first.zone = 'a';
   await harness.run(2);
-  for (const sql of ['alter dnode 1 drain', 'alter dnode 1 lead 1', 'show cluster zones'])
-    expect(await codeOf(harness, sql)).toBe(ErrorCode.TSC_INVALID_OPERATION);
   expect(await harness.sql("show cluster maintenance 'h1:6030'")).toEqual([
     [1, 'h1:6030', '', 'no', 1, '', '', 'no', 'the mnode has no replica elsewhere', 'yes'],
   ]);

@@ -1,22 +1,15 @@
 /** The replicas of the monitor's database, with fake dnodes in virtual time. */
-import { versionWithLevel } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
-import type { FakeDnode } from '../testing/fake-cluster.ts';
-
-function upgrade(dnode: FakeDnode): void {
-  dnode.version = versionWithLevel(dnode.version);
-}
 
 async function grow(harness: ClusterHarness, ...hosts: number[]): Promise<void> {
-  for (const host of hosts) await harness.join(`h${host}:6030`, upgrade);
+  for (const host of hosts) await harness.join(`h${host}:6030`);
   await harness.run(5);
 }
 
 /** Opens a cluster of h1 and `hosts`, and then creates the database. */
 async function withLog(hosts: number[], supertable = 'dn'): Promise<ClusterHarness> {
   const harness = await ClusterHarness.open();
-  upgrade(harness.first);
   harness.cluster.replicateMnode(harness.first);
   await grow(harness, ...hosts);
   await harness.sql('create database log replica 1');

@@ -69,7 +69,7 @@ export function obstacleToExpiry(view: PlannedView, dnodeId: number): Obstacle |
   if (obstacle !== undefined) return obstacle;
   const pairs = dataOn(view.state, dnodeId).filter(
     ({ db, vgroup: { replicas } }) =>
-      db.options.replica > 1 && !followsMnodes(view.state, db) && replicas.length === 2,
+      db.options.replica > 1 && !followsMnodes(db) && replicas.length === 2,
   );
   const stuck = withoutTarget(view, pairs, dnodeId);
   if (stuck.length === 0) return undefined;
@@ -125,7 +125,7 @@ function noLeader(view: ClusterView, place: VgroupPlace, dnodeId: number): strin
 function needsCopy(view: ClusterView, { db, vgroup }: VgroupPlace, dnodeId: number): boolean {
   const { replicas } = vgroup;
   if (replicas.length > db.options.replica) return false;
-  if (replicas.length > 1 && followsMnodes(view.state, db)) return false; // its count will be lowered
+  if (replicas.length > 1 && followsMnodes(db)) return false; // its count will be lowered
   return replicas.length === 1 || view.liveness.isOnline(dnodeId);
 }
 

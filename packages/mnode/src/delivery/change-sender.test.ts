@@ -134,7 +134,7 @@ test('a change whose response is lost is applied once', async () => {
   };
   await run(harness, 'create table t1 using s tags (5, 6)', 'drop table t1');
   const kinds = vnodes.log.map(({ change }) => change.kind).filter((kind) => kind !== 'sequence');
-  expect(kinds).toEqual(['putSchema', 'createTables', 'createTables', 'dropTables']);
+  expect(kinds).toEqual(['guardTags', 'putSchema', 'createTables', 'createTables', 'dropTables']);
 });
 
 test('an unreachable vgroup has only one request in flight, however long it takes', async () => {

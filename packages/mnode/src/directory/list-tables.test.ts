@@ -1,6 +1,5 @@
 /** Listings and undrops of more tables than one step handles. */
 import { ErrorCode } from '@tdnode/common';
-import { versionWithLevel } from '@tdnode/contracts';
 import { beforeAll, expect, test } from 'vitest';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
 import { rootSession } from '../testing/harness.ts';
@@ -10,7 +9,6 @@ let harness;
 
 beforeAll(async () => {
   harness = await ClusterHarness.open(1, { dropGraceMs: 3_600_000 });
-  harness.first.version = versionWithLevel('2.1.2.0');
   await harness.run(2);
   await harness.sql('create database d');
   for (const name of ['s', 'r'])

@@ -1,6 +1,5 @@
 /** What may happen while an undrop waits for its vnodes to reopen. */
 import { ErrorCode } from '@tdnode/common';
-import { versionWithLevel } from '@tdnode/contracts';
 import { expect, test, vi } from 'vitest';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
 
@@ -60,7 +59,6 @@ test('the end of dropGrace waits for the undrop', async () => {
 
 test('the vnodes of an undropped database reopen with the keep of its dropped rollup', async () => {
   const harness = await ClusterHarness.open(1, { dropGraceMs: 3_600_000 });
-  harness.first.version = versionWithLevel('2.1.2.0');
   await harness.run(2);
   await harness.sql('create database d keep 30');
   await harness.sql('create stable s (ts timestamp, v int) tags (g int)', 'd');

@@ -1,7 +1,7 @@
 /**
  * `undrop`: reopens the closed vgroups that an object needs, then puts the object back into the
- * catalog with one record. A vgroup is closed when its database is dropped or, below feature level
- * 36, its last table; its vnodes then wait in the folder vnode_bak.
+ * catalog with one record. A vgroup is closed when its database is dropped or, in data of release
+ * 0.2.0, its last table; its vnodes then wait in the folder vnode_bak.
  */
 import { ErrorCode, TaosError, invalidOperation, stateSupertableName } from '@tdnode/common';
 import type { AdminResult, Dropped, Session } from '@tdnode/contracts';

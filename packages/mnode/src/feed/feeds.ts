@@ -1,7 +1,6 @@
 /** One mnode leader's part in the change feed: the operations of `FeedService` and the retention of the WAL. */
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import {
-  offsetsAtLevel,
   offsetsOf,
   type ConsumerGroupKey,
   type ConsumerReport,
@@ -23,7 +22,6 @@ import { RunningChanges } from '../inflows/running-changes.ts';
 import { pipeService } from '../pipes/pipe-service.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import type { ReaderState } from '../sdb/feed-state.ts';
-import { levelInForce } from '../sdb/state.ts';
 import { sourceService } from '../streams/source-service.ts';
 import { undoService } from '../undo/undo-service.ts';
 import { assignmentOf, familiesOf } from './assignment.ts';
@@ -39,7 +37,7 @@ const GROUPS_MAX = 1000;
  * before any vgroup is reassigned.
  */
 const GATHER_MS = 2000;
-/** How often replicas are asked for missing retained WAL. Below level 36, their reports do not show it. */
+/** How often all replicas are asked for missing retained WAL, whatever their reports show. */
 const FILL_MS = 60_000;
 
 type Request<K extends keyof FeedService> = Parameters<FeedService[K]>[0];
@@ -200,9 +198,8 @@ export class Feeds {
   async #putOffsets(
     db: DbState,
     { topic, group }: ConsumerGroupKey,
-    given: FeedOffsets,
+    offsets: FeedOffsets,
   ): Promise<void> {
-    const offsets = this.#storable(given);
     const key = { db: db.name, topic, reader: group };
     await commit(this.#context, [{ kind: 'putOffsets', ...key, offsets, completeBefore: NaN }]);
   }
@@ -210,15 +207,10 @@ export class Feeds {
   async #saveStream({ uid, isFirst, ...progress }: Request<'saveStream'>): Promise<void> {
     const db = dbByName(this.#context, progress.db);
     const key = { topic: '', reader: String(uid) };
-    const offsets = this.#storable(progress.offsets);
-    const record = { kind: 'putOffsets', ...key, ...progress, offsets } as const;
+    const record = { kind: 'putOffsets', ...key, ...progress } as const;
     if (!this.#isRunning(uid)) return;
     if (!db.feed.streams.has(uid)) await commitReaders(this.#context, db, record);
     else if (!isFirst) await commit(this.#context, [record]);
-  }
-
-  #storable(offsets: FeedOffsets): FeedOffsets {
-    return offsetsAtLevel(offsets, levelInForce(stateOf(this.#context)));
   }
 }
 

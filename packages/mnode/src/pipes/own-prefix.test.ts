@@ -9,8 +9,6 @@ const save = (own, other) => () =>
 
 test.each([
   [{}, {}],
-  [{ prefix: 'n_e_' }, { isLive: false }],
-  [{}, { prefix: 'n_e_', supertable: 'm' }],
   [{ supertable: 'm' }, {}],
   [{ supertable: 'm' }, { supertable: 'm' }],
 ])('%j is refused beside %j', (own, other) => {
@@ -21,16 +19,11 @@ test.each([
   [{}, { isLive: false }],
   [{}, { path: [1] }],
   [{}, { prefix: 'n1_' }],
+  [{ prefix: 'n_e_' }, {}],
+  [{}, { prefix: 'n_e_', supertable: 'm' }],
   [{}, { prefix: '' }],
   [{ prefix: '' }, {}],
   [{ supertable: 'm' }, { supertable: 'k' }],
 ])('%j is accepted beside %j', (own, other) => {
   expect(save(own, other)).not.toThrow();
-});
-
-test('a prefix may begin with another once tables have owners', () => {
-  const other = { path: [2], prefix: 'n_', isLive: true };
-  expect(() =>
-    requireOwnPrefix([{ path: [1], prefix: 'n_e_' }], [other], { hasOwners: true }),
-  ).not.toThrow();
 });

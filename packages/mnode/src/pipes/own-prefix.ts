@@ -3,19 +3,14 @@ import type { PipeOrigin } from '@tdnode/contracts';
 
 /**
  * Throws if another sender uses a sender's prefix. It may take over from one that has stopped, as
- * when a server is replaced. Unless tables have owners, no prefix may begin with another either.
+ * when a server is replaced. A prefix may begin with another, since each table has its owner.
  */
-export function requireOwnPrefix(
-  sent: readonly PipeOrigin[],
-  known: readonly PipeOrigin[],
-  { hasOwners = false } = {},
-): void {
+export function requireOwnPrefix(sent: readonly PipeOrigin[], known: readonly PipeOrigin[]): void {
   const own = sent.find(isPrefixedSender);
   if (own === undefined) return;
   for (const { path, prefix, supertable, isLive } of known.filter(isPrefixedSender)) {
     const isApart = supertable !== undefined && supertable !== (own.supertable ?? supertable);
-    const isNested = prefix.startsWith(own.prefix) || own.prefix.startsWith(prefix);
-    const overlaps = prefix === own.prefix ? isLive : isNested && !hasOwners;
+    const overlaps = prefix === own.prefix && isLive === true;
     if (overlaps && !isApart && path[0] !== own.path[0])
       throw invalidOperation(
         'prefix in use',

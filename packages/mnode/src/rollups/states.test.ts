@@ -1,7 +1,6 @@
-import { Level, NO_SOURCE_COLUMN } from '@tdnode/contracts';
-import { allFunctions } from '@tdnode/query';
+import { NO_SOURCE_COLUMN } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import { levelOfFunction, statesOf } from './states.ts';
+import { statesOf } from './states.ts';
 
 /** The functions of release 0.4.0, with their states in the order that its dumps have. */
 const RELEASED = {
@@ -16,11 +15,8 @@ const RELEASED = {
   sum: 'sum count',
 };
 
-test('the level of rollups has the released functions and states, and no others', () => {
-  const calls = allFunctions
-    .filter(({ stored }) => stored !== undefined)
-    .map(({ name }) => ({ name, sourceColId: 2 }))
-    .filter((call) => levelOfFunction(call) === Level.rollups);
+test('the functions of old dumps keep their states and the order of those', () => {
+  const calls = Object.keys(RELEASED).map((name) => ({ name, sourceColId: 2 }));
   const states = calls.map((call) => {
     const own = statesOf([call]).filter(({ sourceColId }) => sourceColId !== NO_SOURCE_COLUMN);
     return [call.name, own.map(({ name }) => name).join(' ')];

@@ -10,7 +10,6 @@ import {
   type Column,
 } from '@tdnode/common';
 import {
-  Level,
   NO_SOURCE_COLUMN,
   checkStoredLength,
   type RollupCall,
@@ -78,11 +77,6 @@ export function datedStatesOf(functions: readonly RollupCall[]): RollupCall[] {
     states.push(...added.map((state) => (from === undefined ? state : { ...state, from })));
   }
   return states;
-}
-
-/** The feature level that a rollup needs for one of its functions. */
-export function levelOfFunction({ name }: RollupCall): number {
-  return findFunction(name)!.stored!.level ?? Level.rollups;
 }
 
 function distinct(calls: readonly RollupCall[]): RollupCall[] {

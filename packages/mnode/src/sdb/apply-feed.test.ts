@@ -3,7 +3,8 @@ import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { defaultMnodeConfig } from '../config.ts';
 import { applyRecord } from './apply.ts';
-import { encodeCheckpoint, readCheckpoint } from './checkpoint.ts';
+import { readCheckpoint } from './checkpoint.ts';
+import { encodeCheckpoint } from '../testing/encode-checkpoint.ts';
 import { emptyState } from './state.ts';
 
 const db = 'd';

@@ -1,6 +1,6 @@
 /** A batch of any size is applied whole or not at all, and no WAL record is too large to replicate. */
 import { silentLogger, systemClock } from '@tdnode/common';
-import { Level, type SdbRecord } from '@tdnode/contracts';
+import { OLDEST_LEVEL, type SdbRecord } from '@tdnode/contracts';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { RECORD_HEADER_BYTES } from '@tdnode/wal';
 import { expect, onTestFinished, test } from 'vitest';
@@ -26,9 +26,9 @@ function open(fs: MemoryFileSystem): Sdb {
   return new Sdb({ fs, dir: '/mnode', clock: systemClock, logger: silentLogger, dnodeId: 1 });
 }
 
-async function openAt(level: number, fs = new MemoryFileSystem()): Promise<Sdb> {
+async function openWithDatabase(fs = new MemoryFileSystem()): Promise<Sdb> {
   const sdb = open(fs);
-  await sdb.propose([{ kind: 'setFeatureLevel', level }]);
+  await sdb.propose([{ kind: 'setFeatureLevel', level: OLDEST_LEVEL }]);
   await sdb.propose([
     { kind: 'putDb', name: 'd', created: 1, options: defaultMnodeConfig.dbDefaults },
   ]);
@@ -70,7 +70,7 @@ test('the parts that a lost leader has left are never applied', () => {
 
 test('a batch above the limit of a WAL record is logged, and replayed after a restart', async () => {
   const fs = new MemoryFileSystem();
-  const sdb = await openAt(Level.batchParts, fs);
+  const sdb = await openWithDatabase(fs);
   await sdb.propose(comments(50));
   sdb.close();
   const reopened = open(fs);
@@ -78,15 +78,12 @@ test('a batch above the limit of a WAL record is logged, and replayed after a re
   expect(reopened.state.dbs.get('d')!.comments.size).toBe(50);
 });
 
-test.each([
-  [Level.batchParts - 1, 48, 1, 'upgrade all dnodes'],
-  [Level.batchParts, 1, MAX_LOGGED_BYTES / MIB, 'smaller steps'],
-])('at level %i, %i records of %i MiB change nothing', async (level, count, mib, remedy) => {
-  const sdb = await openAt(level);
+test('a record that is too large to replicate changes nothing', async () => {
+  const sdb = await openWithDatabase();
   onTestFinished(() => sdb.close());
   const { version } = sdb;
-  await expect(sdb.propose(comments(count, mib))).rejects.toMatchObject({
-    detail: expect.stringMatching(`at most 47 MiB; nothing changed: .*${remedy}`),
+  await expect(sdb.propose(comments(1, MAX_LOGGED_BYTES / MIB))).rejects.toMatchObject({
+    detail: expect.stringContaining('at most 47 MiB; nothing changed'),
   });
   expect([sdb.version, sdb.state.dbs.get('d')!.comments.size]).toEqual([version, 0]);
   await sdb.propose(comments(1));

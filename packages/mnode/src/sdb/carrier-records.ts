@@ -7,8 +7,8 @@ import { assert } from '@tdnode/common';
 import type { Dropped, RecordOf, SdbRecord } from '@tdnode/contracts';
 import { encodeBatch } from './batch.ts';
 import type { DbState } from './db-state.ts';
-import { databaseDefinitions, databaseRecords, fillRecord } from './definitions.ts';
-import { adoptContents, contentRecords, contentsOf, emptyContents } from './directory.ts';
+import { databaseDefinitions, fillRecord } from './definitions.ts';
+import { adoptContents, contentsOf, emptyContents } from './directory.ts';
 import { recordsOf, vgIdsWithRows, type Apply } from './dropped.ts';
 import { recordsFrom, type RecordSource } from './frozen-records.ts';
 import type { SdbState } from './state.ts';
@@ -58,17 +58,6 @@ export function applyCarrierRecord(state: SdbState, record: CarrierRecord, apply
   const definitions = [...databaseDefinitions(carrier), fillRecord(carrier.name, carrier)];
   for (const one of closingRecords(entry, carrier, definitions)) apply(state, one);
   kept.set(entry.id, contentsOf(carrier));
-}
-
-/** Returns the ordinary records that have the effect of `record`, for dnodes that do not know it. */
-export function expandCarrierRecord(state: SdbState, record: CarrierRecord): SdbRecord[] {
-  const entry = entryOf(state, record);
-  if (record.kind === 'closeCarrier') {
-    const carrier = carrierOf(state, entry);
-    return closingRecords(entry, carrier, databaseRecords(carrier));
-  }
-  const contents = contentRecords(carrierName(entry), state.droppedContents.get(entry.id)!);
-  return recordsFrom([...openingRecords(state, entry), ...contents]);
 }
 
 function entryOf({ dropped }: SdbState, { kind, id }: CarrierRecord): Dropped {

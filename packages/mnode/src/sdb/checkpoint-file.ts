@@ -1,7 +1,13 @@
 import { crc32 } from 'node:zlib';
 import type { FileHandle, FileSystem } from '@tdnode/common';
 import { encodedBytesOf } from '../pages/page-codec.ts';
-import { CHECKPOINT_FILE, HEADER_BYTES, crcOfHeader, encodeHeader } from './checkpoint-format.ts';
+import {
+  CHECKPOINT_FILE,
+  Format,
+  HEADER_BYTES,
+  crcOfHeader,
+  encodeHeader,
+} from './checkpoint-format.ts';
 import type { CheckpointImage } from './checkpoint.ts';
 import {
   WRITTEN_STEP_BYTES,
@@ -80,14 +86,14 @@ export class CheckpointFile {
   *#write(image: CheckpointImage, pages: CheckpointImage['pages']): WriteSteps<void> {
     const fs = this.#fs;
     const dir = this.#dir;
-    const { format, version } = image;
+    const { version } = image;
     if (pages.length > 0) yield* writePageFiles({ fs, dir, version }, pages, this.stored);
     const pieces = yield* image.encode(this.stored);
     const bodyBytes = pieces.reduce((sum, { length }) => sum + length, 0);
     const temporary = `${dir}/${CHECKPOINT_FILE}.new`;
     const handle = fs.open(temporary, 'create');
     try {
-      const header = { format, version, bodyBytes };
+      const header = { format: Format.paged, version, bodyBytes };
       const crc = yield* writeBody(handle, pieces, crcOfHeader(header));
       handle.write(encodeHeader(header, crc), 0);
       yield handle;

@@ -1,7 +1,7 @@
 /**
  * A database's *directory* holds the entries of its tables and dropped objects, in pages. A dropped
- * database and a checkpoint use those pages as they are. For backups, and for dnodes of earlier
- * releases, the directory is converted to records.
+ * database and a checkpoint use those pages as they are. For backups, the directory is converted
+ * to records.
  */
 import { ByteWriter, assert, isStateTableName } from '@tdnode/common';
 import type { Dropped, RecordOf, SdbRecord } from '@tdnode/contracts';

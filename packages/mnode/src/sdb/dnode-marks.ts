@@ -8,7 +8,7 @@ export function marksOf(state: SdbState, dnodeId: number): DnodeMarks {
   return state.dnodeMarks.get(dnodeId) ?? UNMARKED;
 }
 
-/** Returns the record that changes some marks. It needs `Level.dnodeMarks`. */
+/** Returns the record that changes some marks. */
 export function markDnode(state: SdbState, id: number, change: Partial<DnodeMarks>): SdbRecord {
   return { kind: 'markDnode', id, marks: { ...marksOf(state, id), ...change } };
 }

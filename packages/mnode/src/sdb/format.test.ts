@@ -16,7 +16,8 @@ import { expect, test } from 'vitest';
 import { defaultMnodeConfig } from '../config.ts';
 import { applyRecord } from './apply.ts';
 import { CheckpointFile } from './checkpoint-file.ts';
-import { checkpointImage, encodeCheckpoint, readCheckpoint } from './checkpoint.ts';
+import { checkpointImage, readCheckpoint } from './checkpoint.ts';
+import { encodeCheckpoint } from '../testing/encode-checkpoint.ts';
 import { emptyState, type SdbState } from './state.ts';
 
 const schema: Schema = {
@@ -225,7 +226,6 @@ test('a checkpoint restores the state, including id counters past dropped object
   const fs = new MemoryFileSystem();
   fs.makeFolder('/m');
   new CheckpointFile(fs, '/m', checkpointImage(stateOfAll(), 18)).finish();
-  expect(fs.readFile('/m/checkpoint')).toEqual(encodeCheckpoint(stateOfAll(), 18));
   const { state, version } = readCheckpoint(fs, '/m');
   expect(version).toBe(18);
   expect(state.users.get('root')!.dialect).toBe(3);

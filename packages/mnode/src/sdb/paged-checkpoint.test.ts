@@ -1,13 +1,15 @@
 /** The checkpoint of format 2 and its files of pages, through the state machine that writes them. */
 import { crc32 } from 'node:zlib';
 import { CorruptionError, seededRandom, silentLogger } from '@tdnode/common';
-import { Level, decodeChanges, encodeChanges } from '@tdnode/contracts';
+import { OLDEST_LEVEL, decodeChanges, encodeChanges } from '@tdnode/contracts';
 import { FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { defaultMnodeConfig } from '../config.ts';
 import { PAGE_ROWS } from '../pages/page.ts';
 import { putTablesRecords } from './bounded-records.ts';
-import { encodeCheckpoint, readCheckpoint } from './checkpoint.ts';
+import { Format } from './checkpoint-format.ts';
+import { readCheckpoint } from './checkpoint.ts';
+import { encodeCheckpoint } from '../testing/encode-checkpoint.ts';
 import { SdbMachine } from './sdb-machine.ts';
 
 const DIR = '/mnode';
@@ -28,7 +30,7 @@ class Bench {
     this.machine = new SdbMachine({ ...services, inlinePageBytes: 1000 });
   }
 
-  static withTables(count, { fs, level = Level.pagedCheckpoints } = {}) {
+  static withTables(count, { fs, level = OLDEST_LEVEL } = {}) {
     const bench = new Bench(fs);
     bench.take({ kind: 'setFeatureLevel', level });
     bench.createDatabase('d', 2);
@@ -75,6 +77,13 @@ class Bench {
     if (failure !== undefined) throw failure;
   }
 
+  /** Writes the checkpoint as a cluster below feature level 40 did. */
+  checkpointFlat() {
+    const handle = this.fs.open(`${DIR}/checkpoint`, 'create');
+    handle.write(encodeCheckpoint(this.machine.state, this.version), 0);
+    handle.close();
+  }
+
   get pageFiles() {
     return this.fs.list(DIR).filter((name) => name.startsWith('pages-'));
   }
@@ -113,13 +122,26 @@ function dropOfEachKind(bench) {
   bench.take({ ...putTablesRecords('d', [table])[0], kind: 'stageTables', stage: 1 });
 }
 
-test.each([
-  [Level.pagedCheckpoints - 1, 1, 0],
-  [Level.pagedCheckpoints, 2, 1],
-])('level %d writes format %d, and all that was dropped can come back', (level, format, files) => {
-  const bench = Bench.withTables(2 * PAGE_ROWS, { level });
-  dropOfEachKind(bench);
+test('no checkpoint is written until the state is migrated', () => {
+  const bench = Bench.withTables(10, { level: OLDEST_LEVEL - 1 });
+  bench.take({ kind: 'told' });
+  expect([bench.machine.isCheckpointing, bench.machine.hasUncheckpointedRecords]).toEqual([
+    false,
+    true,
+  ]);
+  bench.take({ kind: 'setFeatureLevel', level: OLDEST_LEVEL });
   bench.checkpoint();
+  expect(digestOn(bench.fs)).toBe(digestOf(bench.machine.state));
+});
+
+test.each([
+  [Format.flat, 0],
+  [Format.paged, 1],
+])('from format %d, all that was dropped can come back', (format, files) => {
+  const bench = Bench.withTables(2 * PAGE_ROWS);
+  dropOfEachKind(bench);
+  if (format === Format.flat) bench.checkpointFlat();
+  else bench.checkpoint();
   expect([bench.fs.readFile(`${DIR}/checkpoint`)[4], bench.pageFiles.length]).toEqual([
     format,
     files,
@@ -273,10 +295,11 @@ function stage(snapshot, fs) {
 }
 
 /** An mnode with 50 tables, which has begun to read another's large checkpoint. */
-function receivingLargeSnapshot(level, change = () => {}) {
-  const sender = Bench.withTables(20 * PAGE_ROWS, { level });
-  sender.checkpoint();
-  const snapshot = sender.machine.openSnapshot();
+function receivingLargeSnapshot(format = Format.paged, change = () => {}) {
+  const sender = Bench.withTables(20 * PAGE_ROWS);
+  if (format === Format.flat) sender.checkpointFlat();
+  else sender.checkpoint();
+  const snapshot = new Bench(sender.fs).machine.openSnapshot();
   const bench = Bench.withTables(50);
   bench.checkpoint();
   const staged = stage(snapshot, bench.fs);
@@ -288,10 +311,10 @@ function receivingLargeSnapshot(level, change = () => {}) {
   return { sender, bench, prepared, runTasks };
 }
 
-test.each([Level.pagedCheckpoints, Level.pagedCheckpoints - 1])(
-  'a large snapshot of level %d is read in slices, and changes nothing until it is installed',
-  (level) => {
-    const { sender, bench, prepared, runTasks } = receivingLargeSnapshot(level);
+test.each([Format.paged, Format.flat])(
+  'a large snapshot of format %d is read in slices, and changes nothing until it is installed',
+  (format) => {
+    const { sender, bench, prepared, runTasks } = receivingLargeSnapshot(format);
     expect(prepared.isReady).toBe(false);
     runTasks();
     expect([prepared.isReady, bench.machine.state.dbs.get('d').tables.size]).toEqual([true, 50]);
@@ -398,8 +421,8 @@ test.each([0, 1, 100])('%d stageUndrop records do not change what an undrop does
   expect(bench.machine.state.stages.size).toBe(0);
 });
 
-test('during an upgrade, an undrop divides its changes as earlier releases do', () => {
-  const bench = Bench.withTables(19_999, { level: Level.stagedUndrops - 1 });
+test('the replay of an undrop below level 40 divides its changes as that release did', () => {
+  const bench = Bench.withTables(19_999, { level: 39 });
   bench.take({ kind: 'softDrop', db: 'd', name: 's', id: 2, droppedAt: 7 });
   const { payloads } = bench.machine.state.dbs.get('d').vgroups[0].changes;
   const queued = payloads.length;

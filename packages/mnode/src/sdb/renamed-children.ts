@@ -4,21 +4,25 @@
  * records spread that work over many steps. The result is the same without them.
  */
 import { isStateTableName, runSteps, type Steps } from '@tdnode/common';
-import { Level, encodeChanges, type Change, type Dropped } from '@tdnode/contracts';
+import { encodeChanges, type Change, type Dropped } from '@tdnode/contracts';
 import type { TableIndex } from '../pages/table-index.ts';
 import { decodeBatch } from './batch.ts';
 import { TABLES_PER_RECORD } from './bounded-records.ts';
 import { schemaChange } from './change-queue.ts';
 import type { DbState } from './db-state.ts';
 import { discardStage, type Stage, type Stages } from './staged-tables.ts';
-import { levelInForce, type SdbState } from './state.ts';
+import type { SdbState } from './state.ts';
 
 /**
  * The number of changes in one payload, which a vnode applies without a pause. Payloads are
- * numbered, so all mnodes must divide the changes in the same way. Until the upgrade, that is the
- * larger size of earlier releases.
+ * numbered, so all mnodes must divide the changes in the same way.
  */
 const CHANGES_PER_PAYLOAD = 1000;
+/**
+ * An undrop that was logged below this level had larger payloads. The replay of such a WAL must
+ * divide them as before, or its numbers would differ from those that the vnodes have applied.
+ */
+const SMALL_PAYLOADS_LEVEL = 40;
 const EARLIER_CHANGES_PER_PAYLOAD = 10_000;
 
 /**
@@ -45,11 +49,10 @@ export class RenamedChildren implements Stage {
   readonly steps: Steps<void>;
   isComplete = false;
 
-  constructor(tables: TableIndex, entry: Dropped, name: string, level: number) {
+  constructor(tables: TableIndex, entry: Dropped, name: string, changesPerPayload: number) {
     this.tables = tables;
     this.name = name;
-    const isUpgraded = level >= Level.stagedUndrops;
-    this.steps = this.#stage(entry, isUpgraded ? CHANGES_PER_PAYLOAD : EARLIER_CHANGES_PER_PAYLOAD);
+    this.steps = this.#stage(entry, changesPerPayload);
   }
 
   /** Each step takes the same tables on every mnode, however its pages are filled. */
@@ -115,7 +118,9 @@ function stageFor(state: SdbState, db: DbState, entry: Dropped, name: string): R
   if (earlier instanceof RenamedChildren && earlier.name === name) return earlier;
   // An undrop under yet another name may have failed.
   discardStage(stages, -entry.id);
-  const stage = new RenamedChildren(db.tables, entry, name, levelInForce(state));
+  const changesPerPayload =
+    state.featureLevel < SMALL_PAYLOADS_LEVEL ? EARLIER_CHANGES_PER_PAYLOAD : CHANGES_PER_PAYLOAD;
+  const stage = new RenamedChildren(db.tables, entry, name, changesPerPayload);
   stages.set(-entry.id, stage);
   return stage;
 }

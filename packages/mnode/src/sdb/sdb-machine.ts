@@ -5,7 +5,7 @@ import {
   type FileSystem,
   type Logger,
 } from '@tdnode/common';
-import type { SdbRecord } from '@tdnode/contracts';
+import { OLDEST_LEVEL, type SdbRecord } from '@tdnode/contracts';
 import type {
   PreparedInstall,
   Replica,
@@ -331,6 +331,9 @@ export class SdbMachine implements StateMachine {
   }
 
   #captureImage(version: number): void {
+    // Until the state is migrated, the release that wrote it must be able to open this folder again,
+    // and it cannot read a checkpoint with pages. The WAL keeps the records meanwhile.
+    if (this.#state.featureLevel < OLDEST_LEVEL) return;
     this.#due = checkpointImage(this.#state, version);
     this.#logBytes = 0;
   }

@@ -30,7 +30,7 @@ export interface SdbState {
   featureLevel: number;
   clusterId: string;
   clusterCreated: number;
-  /** Undefined below `Level.clusterSettings`. Each change replaces the object. */
+  /** Undefined until a leader has stored them. Each change replaces the object. */
   settings: StoredSettings | undefined;
   nextUid: number;
   nextVgId: number;

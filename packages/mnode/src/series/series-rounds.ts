@@ -79,7 +79,7 @@ export class SeriesRounds {
     if (this.#databaseOf(call.request) !== db) throw outdated(`database ${db.name} was replaced`);
     for (const group of groups) supertableOf(db, group);
     for (const { failure } of call.series) if (failure !== undefined) throw failure;
-    const creator = creatorOf(stateOf(this.#context), call.request.session);
+    const creator = creatorOf(call.request.session);
     call.planned = call.series.map((one) =>
       one.uid === 0 ? plan.plan(one, maxTables, creator) : undefined,
     );

@@ -1,5 +1,5 @@
 /** A dnode with two disks. The first has WAL from the time 100, and the dropped vnode 3. */
-import { BUILD_LEVEL, type StatusReport } from '@tdnode/contracts';
+import type { StatusReport } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import type { Liveness } from '../cluster/liveness.ts';
 import type { SdbState } from '../sdb/state.ts';
@@ -10,7 +10,6 @@ const WAL_BYTES = 10;
 const holdings = [{ kind: 'retainedWal', key: 100, bytes: WAL_BYTES }];
 const VNODE = { vgId: 2, space: { disk: 0, dropped: 0, moved: 0, expired: 0, holdings } };
 const STATE = {
-  featureLevel: BUILD_LEVEL,
   dbs: new Map(),
   dropped: new Map(),
   vgroups: { find: () => ({ db: { undoables: new Map() } }) },

@@ -116,7 +116,7 @@ function overdueHolds(context: Context): Map<number, number> {
     const from = heldFromOf(stream);
     if (from === undefined) continue;
     const { precision } = db.options;
-    const days = heldSchemas(state, reader).map((one) => keepDaysOf(db.options, ownKeepOf(one)));
+    const days = heldSchemas(reader).map((one) => keepDaysOf(db.options, ownKeepOf(one)));
     const keepMs = Math.min(...days) * MS_PER_DAY;
     const fromMs = timeArithmetic(precision).toMs(Math.max(0, from));
     if (fromMs < context.clock.now() - keepMs - context.config.dropGraceMs)

@@ -1,5 +1,4 @@
 import { countWork } from '@tdnode/common';
-import { versionWithLevel } from '@tdnode/contracts';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
 import { responseOf, rootSession } from '../testing/harness.ts';
@@ -8,7 +7,6 @@ import { ColumnReads } from './column-reads.ts';
 /** Drops the column `d.t.y`, while each round of its check lets a view of the next select in. */
 async function dropBeside(selects: string[]): Promise<string | undefined> {
   const harness = await ClusterHarness.open();
-  harness.first.version = versionWithLevel('2.1.2.0');
   await harness.run(2);
   const { mnode } = harness;
   const run = (sql: string) => mnode.execute(sql, rootSession);

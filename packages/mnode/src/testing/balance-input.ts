@@ -40,7 +40,6 @@ export function balanceInput(
     copies: [],
     awaitingDisk: [],
     mnodeEqualVnodeNum: 4,
-    hasPartialSplits: true,
   };
 }
 

@@ -103,7 +103,7 @@ export class FakeCluster {
   /** What the vnodes of a vgroup report as their size and stored rows, by vgId. */
   readonly loads = new Map<
     number,
-    Partial<Pick<VnodeReport, 'storage' | 'rows' | 'tableMemory' | 'space'>>
+    Partial<Pick<VnodeReport, 'storage' | 'rows' | 'tableMemory' | 'space' | 'usage'>>
   >();
   /** Fraction of commands that are lost. */
   lossRate = 0;

@@ -1,5 +1,11 @@
 import { TaosError, dnodeOf, seededRandom, silentLogger, type Random } from '@tdnode/common';
-import type { DnodeCommands, StatusResponse, VnodeCommand, VnodeReport } from '@tdnode/contracts';
+import {
+  versionWithLevel,
+  type DnodeCommands,
+  type StatusResponse,
+  type VnodeCommand,
+  type VnodeReport,
+} from '@tdnode/contracts';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
 import { openMnode, type Mnode } from '../mnode.ts';
@@ -314,7 +320,7 @@ export class MnodeGroup {
           dnodeId: host.id,
           endPoint: host.endPoint,
           clusterId: host.id === 0 ? '' : mnode.clusterId,
-          version: config.version,
+          version: versionWithLevel(config.version),
           cores: 2,
           role: 0,
           load: { cpu: 0, memory: 0, disk: 0, bandwidth: 0 },

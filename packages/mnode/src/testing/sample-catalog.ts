@@ -1,13 +1,5 @@
 import { ErrorCode, TaosError, limitedLogin, type NeededRight } from '@tdnode/common';
-import {
-  BUILD_LEVEL,
-  versionWithLevel,
-  type AdminResult,
-  type Change,
-  type Session,
-  type TableMeta,
-  type UndoEffect,
-} from '@tdnode/contracts';
+import type { AdminResult, Change, Session, TableMeta, UndoEffect } from '@tdnode/contracts';
 import { defaultMnodeConfig } from '../config.ts';
 import type { Mnode } from '../mnode.ts';
 import { ClusterHarness, oneTableEach } from './cluster-harness.ts';
@@ -68,7 +60,6 @@ export class SampleCatalog {
     const placement = { ...oneTableEach.placement, maxVgroupsPerDb: 2 };
     const cluster = { ...defaultMnodeConfig.cluster, balance: 0 };
     const harness = await ClusterHarness.open(1, { placement, cluster, dropGraceMs });
-    harness.first.version = versionWithLevel(defaultMnodeConfig.version, BUILD_LEVEL);
     await harness.run(1);
     const catalog = new SampleCatalog(harness);
     await catalog.run(...SETUP);
@@ -89,10 +80,7 @@ export class SampleCatalog {
   /** Adds a second dnode, which takes over vgroup 3 with the table `b1`. */
   async addDnode(): Promise<FakeDnode> {
     const { harness } = this;
-    const second = await harness.join(
-      'h2:6030',
-      (dnode) => (dnode.version = harness.first.version),
-    );
+    const second = await harness.join('h2:6030');
     await this.run("alter dnode 1 balance 'vnode:3-dnode:2'");
     await harness.run(10);
     return second;

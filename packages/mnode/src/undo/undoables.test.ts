@@ -1,8 +1,6 @@
 /** Which changes are listed, and who may end them. */
-import { Level, versionWithLevel } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import { ClusterHarness } from '../testing/cluster-harness.ts';
-import { DELETED, GRACE_MS, SampleCatalog } from '../testing/sample-catalog.ts';
+import { DELETED, SampleCatalog } from '../testing/sample-catalog.ts';
 
 const CHANGE = {
   db: 'd',
@@ -22,18 +20,6 @@ test('each change gets a higher id, the time, and 1,000 characters of its text',
     madeAt: catalog.harness.clock.now(),
     sql: '😀'.repeat(600) + 'x'.repeat(400),
   });
-});
-
-test.each([
-  [Level.undo - 1, { kind: 'refused', reason: 'the cluster is not upgraded yet' }],
-  [Level.undo, { kind: 'listed' }],
-])('at feature level %i, a change is %j', async (level, expected) => {
-  const harness = await ClusterHarness.open(1, { dropGraceMs: GRACE_MS });
-  harness.first.version = versionWithLevel(harness.first.version, level);
-  await harness.run(1);
-  await harness.fill('d', 1);
-  const result = await harness.mnode.feed.beginUndoable({ ...CHANGE, vgIds: [2] });
-  expect(result).toMatchObject(expected);
 });
 
 test('a short disk refuses the changes that reach one of its vgroups, while it is online', async () => {

@@ -15,7 +15,7 @@ const COLUMNS = [
   time('create_time'),
   text('default_db', 65),
   text('timezone', 256),
-  // Programs and earlier dnodes read this number. People read `dialect_name`.
+  // Programs read this number. People read `dialect_name`.
   int('dialect'),
   text('sql', STORED_SQL_BYTES),
   text('dialect_name', 10),

@@ -49,14 +49,3 @@ export function awaitsSelect(sql: string): boolean {
   const lacksBody = words.includes('with') && !words.includes('select');
   return lacksBody || ['union', 'except', 'intersect'].includes(words.at(-1)!);
 }
-
-/** Whether the text has a join in parentheses of its own. */
-export function hasEnclosedJoin(sql: string): boolean {
-  const isQueryAtDepth = [true];
-  for (const { kind, depth } of tokensOf(sql)) {
-    if (kind === TokenKind.LEFT_PAREN) isQueryAtDepth[depth + 1] = false;
-    if (kind === Keyword.select) isQueryAtDepth[depth] = true;
-    if (kind === Keyword.join && isQueryAtDepth[depth] === false) return true;
-  }
-  return false;
-}

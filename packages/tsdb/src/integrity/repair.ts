@@ -256,7 +256,7 @@ function rewrite(
     let writer: SegmentWriter | undefined;
     for (const { tid, block, begin, rows } of allRuns(withoutBadPages(reader, bad))) {
       if (skipped.has(block.offset) && block.size > 0) continue;
-      // Keep the file's format, because other dnodes may be unable to read a newer one.
+      // The file keeps its format, which suits the types of its columns.
       const options = { comp: 2, format: reader.format } as const;
       writer ??= new SegmentWriter(fs, `${dir}/${segmentName(partition, seq)}`, options);
       if (!block.isShared) writer.addCopy(block.raw());

@@ -52,14 +52,6 @@ export function encodeFooter(header: Uint8Array, footer: SegmentFooter): Uint8Ar
   return bytes;
 }
 
-/** The format that the first bytes of a file state, unverified. Undefined if they are not those of a segment. */
-export function statedFormat(start: Uint8Array): SegmentFormat | undefined {
-  if (start.length < HEADER_BYTES) return undefined;
-  const view = new DataView(start.buffer, start.byteOffset, HEADER_BYTES);
-  const format = view.getUint32(8, true);
-  return hasMagic(view, 0) && isFormat(format) ? format : undefined;
-}
-
 /** Reads and verifies the header and the footer. Throws CorruptionError. */
 export function readFooter(file: SegmentBytes, trust: IndexTrust = 'footer'): SegmentFooter {
   const { path } = file;

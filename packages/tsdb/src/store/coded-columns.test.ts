@@ -12,7 +12,6 @@ import {
 } from '../../test/store-model.ts';
 import { valuesOf } from '../../test/string-vector.ts';
 import type { ScanBlock } from '../cursor/scan.ts';
-import { statedFormat } from '../segment/footer.ts';
 import type { SegmentFormat } from '../segment/segment-types.ts';
 
 const BASE = 18_000 * DAY;
@@ -104,6 +103,11 @@ function expectRows({ model }: Site, tid: number): void {
   );
 }
 
+/** The format in the header of a segment file. */
+function statedFormat(start: Uint8Array): number {
+  return Buffer.from(start).readUInt32LE(8);
+}
+
 function formatsOf({ fs }: Site): unknown[] {
   const names = fs.list(FOLDER).filter((name) => name.endsWith('.seg'));
   return names.map((name) => statedFormat(fs.readFile(`${FOLDER}/${name}`)));
@@ -187,7 +191,7 @@ test('a replica that does not know of format 4 yet copies no sorted strings into
   expect(Array.from(blocksOf(site, 1), codedNames)).toEqual([SHORT]);
 });
 
-test('a file without strings keeps the format that earlier releases read', () => {
+test('a file without strings keeps format 2', () => {
   const site = storeWith(1, BLOCK_ROWS, 4, 2);
   expect(formatsOf(site)).toEqual([2]);
   compact(site);

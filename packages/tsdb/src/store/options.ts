@@ -14,7 +14,7 @@ export interface StoreOptions {
   readonly openFiles?: OpenFiles;
   /** Shared by all stores of a thread. Default: a private instance. */
   readonly cache?: PageCache;
-  /** The newest format that new files may have. Default: 4. All formats are always readable. */
+  /** The newest format that new files may have. Tests lower it to get the files of old data folders. Default: 4. */
   readonly segmentFormat?: () => SegmentFormat;
   /** If set, the store opens although a segment is missing, and treats the segment as corrupt. */
   readonly toleratesMissing?: boolean;

@@ -852,7 +852,7 @@ export class Store {
 
   /**
    * The formats of new files. Only nanoseconds gain from format 3, and only strings from format 4,
-   * so other files keep an older format, which earlier releases can read.
+   * so other files keep format 2.
    */
   get #formats(): SegmentFormats {
     const newest = this.#options.segmentFormat?.() ?? 4;

@@ -8,17 +8,12 @@ export const ClusterStateCell = {
    * is off by minutes (`VnodeServices.clocksAgree`).
    */
   isOnline: 0,
-  /**
-   * Counts the mnode's confirmations that this dnode's vnodes have the current database options
-   * (`VnodeServices.optionConfirmations`).
-   */
-  confirmations: 1,
   /** `VnodeServices.archiveBytes`, in MiB. */
-  archiveMiB: 2,
+  archiveMiB: 1,
   /** How long a drop can be undone. */
-  dropGraceSeconds: 3,
+  dropGraceSeconds: 2,
   /** 1 while the cluster has an arbitrator. */
-  hasArbitrator: 4,
+  hasArbitrator: 3,
 } as const;
 
 /** The size of the buffer that `ClusterStateCell` describes. */

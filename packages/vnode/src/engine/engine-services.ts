@@ -20,7 +20,7 @@ export function engineServicesOf(
   { fs, clock, scheduler }: EngineHost,
   logger: Logger,
 ): Omit<EngineServices, 'post'> {
-  const { dataDir, keepDropped, count, clusterState, featureLevel, dnodeId } = data;
+  const { dataDir, keepDropped, count, featureLevel, dnodeId } = data;
   const state = stateOf(data);
   const pool = data.memory && new ResourcePool(data.memory);
   return {
@@ -28,9 +28,6 @@ export function engineServicesOf(
     secondaryDirs: data.secondaryDirs,
     placementLock: data.placementLock,
     clocksAgree: () => Atomics.load(state, ClusterStateCell.isOnline) === 1,
-    ...(clusterState === undefined
-      ? {}
-      : { optionConfirmations: () => Atomics.load(state, ClusterStateCell.confirmations) }),
     ...(featureLevel === undefined ? {} : { featureLevel: sharedLevel(featureLevel) }),
     clock,
     logger,

@@ -116,11 +116,8 @@ export interface EngineServices extends DiskServices {
   readonly hasArbitrator?: () => boolean;
   /** `electionTimeout` of taos.cfg, if it is set. */
   readonly electionTimeoutMs?: number | undefined;
-  /**
-   * This and the next two functions report the cluster's state, as described in `VnodeServices`.
-   */
+  /** This and the next function report the cluster's state, as described in `VnodeServices`. */
   readonly clocksAgree?: () => boolean;
-  readonly optionConfirmations?: () => number;
   readonly featureLevel?: () => number;
   /** Bytes per WAL segment. Default: the WAL's own. */
   readonly segmentBytes?: number;
@@ -355,7 +352,7 @@ export class Engine {
   }
 
   #newImages(): EngineImages {
-    const { place, scheduler, clock, logger, pool, featureLevel } = this.#services;
+    const { place, scheduler, clock, logger, pool } = this.#services;
     const files = {
       fs: place.fs,
       clock,
@@ -363,7 +360,6 @@ export class Engine {
       pool,
       openFiles: this.#openFiles,
       cache: this.#cache,
-      ...(featureLevel !== undefined && { featureLevel }),
     };
     return new EngineImages({
       disks: this.#disks,

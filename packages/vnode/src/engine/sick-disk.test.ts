@@ -1,6 +1,6 @@
 /** Replicas on failed and full disks, and what readers and retries see meanwhile. */
 import { ErrorCode, type VgId } from '@tdnode/common';
-import { Level, RedirectError, encodeChanges } from '@tdnode/contracts';
+import { RedirectError, encodeChanges } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
@@ -122,11 +122,4 @@ test('a retried delete runs once, also after a flush, a restart and a failover',
   expect(await cluster.values(second, two)).toEqual([2]);
   await cluster.wait(deleteAll(second, 6));
   expect(await cluster.values(second, two)).toEqual([]);
-});
-
-test('a leader takes a delete with an id before it has learned of the new level', async () => {
-  const { cluster, first } = await group();
-  cluster.featureLevel = Level.changeIds - 1;
-  await cluster.wait(deleteAll(first, 1));
-  expect(await cluster.values(first, two)).toEqual([]);
 });

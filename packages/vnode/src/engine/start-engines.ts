@@ -31,8 +31,7 @@ export interface EnginesOptions {
    */
   readonly scrubRate?: number;
   /**
-   * The shared buffer that `ClusterStateCell` describes. If omitted, the dnode counts as offline
-   * and has no mnode.
+   * The shared buffer that `ClusterStateCell` describes. If omitted, the dnode counts as offline.
    */
   readonly clusterState?: SharedArrayBuffer;
   /**

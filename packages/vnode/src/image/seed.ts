@@ -21,7 +21,7 @@ import {
   type SeedSelection,
   type SeedStart,
 } from '@tdnode/contracts';
-import { Store, type SegmentFormat } from '@tdnode/tsdb';
+import { Store } from '@tdnode/tsdb';
 import { FIRST_INTERNAL_TYPE, createEmptyLog, recordsIn } from '@tdnode/wal';
 import { viewOf, type ReadView } from '../digest/read-views.ts';
 import { DigestScan } from '../digest/run-digest.ts';
@@ -32,7 +32,6 @@ import type { Meta } from '../meta/meta.ts';
 import { replayWrite, type ReplayTarget } from '../replay-record.ts';
 import { applyRetention, decodeRetention } from '../retention/retention-record.ts';
 import { VNODE_FOLDERS } from '../vnode.ts';
-import { requireReadable, segmentFormatOf } from '../segment-format.ts';
 import { MovingTables } from './moving-tables.ts';
 import { STEP_TABLES, selectTables, type Selection } from './select-tables.ts';
 
@@ -49,8 +48,6 @@ const FILE_NAME = /^(?:meta|tsdb)\/[\w-][\w.-]*$/;
 export interface SeedServices extends Omit<FileOptions, 'options'> {
   /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
-  /** The cluster's feature level; omitted: that of this build. */
-  readonly featureLevel?: () => number;
   /** Pays for the memtable. */
   readonly pool?: ResourcePool | undefined;
 }
@@ -116,7 +113,6 @@ export class Seed {
   async write(file: ImageFile, offset: number, bytes: Uint8Array): Promise<void> {
     const path = `${this.folder}/${file.name}`;
     if (!FILE_NAME.test(file.name)) throw new CorruptionError(path, 0, 'not a file of a vnode');
-    if (offset === 0) requireReadable(file.name, bytes, this.#services);
     this.#writing ??= { handle: this.#services.fs.open(path, 'create'), size: 0, crc: 0 };
     const writing = this.#writing;
     assert(
@@ -360,14 +356,7 @@ class OpenSeed implements ReplayTarget {
     this.metaStore = MetaStore.open(fs, `${folder}/meta`, { clock, logger, loaded });
     try {
       const columnsOf = (tid: number): ReturnType<Meta['columnsOf']> => this.meta.columnsOf(tid);
-      const segmentFormat = (): SegmentFormat => segmentFormatOf(services);
-      this.store = Store.open({
-        ...services,
-        options,
-        segmentFormat,
-        dir: `${folder}/tsdb`,
-        columnsOf,
-      });
+      this.store = Store.open({ ...services, options, dir: `${folder}/tsdb`, columnsOf });
     } catch (error) {
       this.metaStore.close();
       throw error;

@@ -56,19 +56,11 @@ export function* selectTables(
   split: number | undefined,
 ): Generator<void, Selection> {
   const meta = new Meta();
-  const { listed, listedOf, absent, hasKeptColumns } = yield* listTables(
-    image,
-    wanted,
-    split,
-    meta,
-  );
+  const { listed, listedOf, absent } = yield* listTables(image, wanted, split, meta);
   meta.tracksRemovals = image.tracksRemovals;
   // The new vgroup of a split inherits the mnode's tag set, which stays complete only while the
   // `TagGuard` is on.
   meta.tagGuard.isOn = split !== undefined && image.tagGuard.isOn;
-  // An mnode of release 0.5.0 lists no kept (dropped, but restorable) columns for a split, so take
-  // them from the image.
-  const inheritsKept = split !== undefined && !hasKeptColumns;
   const schemas = new Map(Array.from(meta.schemas(), (schema) => [schema.number, schema]));
   const droppedTids: number[] = [];
   for (let tid = 1; tid < image.tables.end; tid++) {
@@ -82,7 +74,6 @@ export function* selectTables(
     if (schema.tids.size === 0) {
       const copied = image.schemaOf(tid)!;
       requireWideEnough(schema, copied);
-      if (inheritsKept) schema.keptColumns = copied.keptColumns;
       schema.expiry = split === undefined ? restoredExpiry(copied) : copied.expiry;
     }
     const name = listed.name(entry);
@@ -108,7 +99,6 @@ interface Listing {
   readonly listedOf: Uint32Array;
   /** The entries that the image lacks. */
   readonly absent: readonly number[];
-  readonly hasKeptColumns: boolean;
 }
 
 /** Finds the wanted tables in the image, and adds their schemas to `meta`. */
@@ -128,9 +118,7 @@ function* listTables(
   const listed = new TableMap();
   const listedOf = new Uint32Array(image.tables.end);
   const absent: number[] = [];
-  let hasKeptColumns = false;
   for (const change of changesOf(pieces)) {
-    hasKeptColumns ||= change.kind === 'keepColumns';
     if (change.kind === 'putSchema' || change.kind === 'keepColumns') meta.apply(change);
     if (change.kind !== 'createTables') continue;
     const { number } = meta.schema(change.schemaUid)!;
@@ -147,7 +135,7 @@ function* listTables(
       if (entry % STEP_TABLES === 0) yield;
     }
   }
-  return { listed, listedOf, absent, hasKeptColumns };
+  return { listed, listedOf, absent };
 }
 
 /** Decodes each piece only when it is reached. */

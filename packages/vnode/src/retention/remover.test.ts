@@ -1,6 +1,6 @@
 /** Which rows one order removes, and which rows reads hide until then. */
 import { MS_PER_DAY as DAY } from '@tdnode/common';
-import { Level, optionsHash, type RemovalOrder } from '@tdnode/contracts';
+import { optionsHash, type RemovalOrder } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { A, METERS, PLAIN, PUMP, PUMPS, SoleVnode } from '../../test/sole-vnode.ts';
 import { VnodeScan } from '../vnode-scan.ts';
@@ -138,21 +138,6 @@ test('a replay of a removal spares the rows that were written after it', () => {
   setKeep(host, 30);
   host.insert({ at: -25 * DAY + 1, v: 1 });
   host.inEveryState(() => expect(host.times()).toEqual([-25 * DAY + 1, 0]));
-});
-
-test('at a lower feature level, one confirmation of the options is too few', () => {
-  let confirmations = 255;
-  const host = withRows(ALL, {
-    featureLevel: () => Level.retentionCutoff - 1,
-    optionConfirmations: () => confirmations,
-  });
-  setKeep(host, 10);
-  const left = [255, 0, 1].map((count) => {
-    confirmations = count;
-    work(host);
-    return host.times().length;
-  });
-  expect(left).toEqual([3, 3, 1]);
 });
 
 test('scans and counts hide the expired rows of each schema', () => {

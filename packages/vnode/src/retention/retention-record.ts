@@ -14,7 +14,7 @@ export interface RetentionRecord {
   readonly time: RetentionClockState;
   /** Numbers of the expired partitions, ascending; often empty. */
   readonly partitions: readonly number[];
-  /** A change payload, since `Level.retentionCutoff`. Its deletes are not in the change feed. */
+  /** A change payload. Its deletes are not in the change feed. */
   readonly changes?: Uint8Array<ArrayBuffer>;
 }
 

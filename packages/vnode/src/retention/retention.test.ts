@@ -3,13 +3,7 @@
  * same rows. Tested with manual clocks.
  */
 import { silentLogger, type Logger, type VgId } from '@tdnode/common';
-import {
-  BUILD_LEVEL,
-  Level,
-  encodeChanges,
-  optionsHash,
-  type RemovalOrder,
-} from '@tdnode/contracts';
+import { encodeChanges, optionsHash, type RemovalOrder } from '@tdnode/contracts';
 import { FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { TestCluster } from '../../test/test-cluster.ts';
@@ -31,8 +25,6 @@ import { Vnode } from '../vnode.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
-const OLD_LEVEL = Level.retentionCutoff - 1;
-const LEVELS = [OLD_LEVEL, BUILD_LEVEL];
 
 /** One vnode with `keep 30` and one-day partitions. */
 class Host {
@@ -42,15 +34,12 @@ class Host {
   readonly logLines: string[] = [];
   /** Whether the mnode responds to the dnode's reports. */
   isMnodeReachable = true;
-  #confirmations = 0;
-  level: number;
   /** Overrides parts of the mnode's orders. */
   order: Partial<RemovalOrder> = {};
   #config = metersConfig({ keep: [30, 30, 30], days: 1 });
   vnode: Vnode;
 
-  constructor(level = BUILD_LEVEL) {
-    this.level = level;
+  constructor() {
     this.fs.makeFolder('/v');
     this.disk.syncAll();
     this.vnode = this.#open();
@@ -63,14 +52,9 @@ class Host {
       fs: this.fs,
       clock: this.clock,
       logger,
-      featureLevel: () => this.level,
       replication: replicationWithoutTransport(1),
     };
-    return Vnode.open(
-      { ...services, optionConfirmations: () => this.#confirmations },
-      '/v',
-      this.#config,
-    );
+    return Vnode.open(services, '/v', this.#config);
   }
 
   setKeep(owner: string, days: number): void {
@@ -109,8 +93,6 @@ class Host {
   }
 
   #hearFromMnode(): void {
-    this.#confirmations = (this.#confirmations + 2) % 256;
-    if (this.level === OLD_LEVEL) return;
     const { vgId, options, stableKeeps } = this.vnode.config;
     const order = { vgId, optionsHash: optionsHash(options, stableKeeps), nowMs: this.clock.now() };
     this.vnode.remover.order({ ...order, graceMs: 0, holds: [], ...this.order });
@@ -150,48 +132,42 @@ test.each([40 * DAY, 11 * 365 * DAY])(
   },
 );
 
-test.each(LEVELS)(
-  'rows expire after keep, and the removed partitions are logged (level %i)',
-  (level) => {
-    const host = new Host(level);
-    const now = host.clock.now();
-    for (const day of [29, 20, 0]) host.insert(now - day * DAY);
-    host.vnode.flush();
-    host.run(2 * DAY, HOUR / 2);
-    expect(host.rows).toBe(2);
-    expect(host.logLines.join('\n')).toMatch(
-      /vgId:\d+, partitions 18489 are older than keep 30 on 2020/,
-    );
-    expect(host.fs.list('/v/tsdb/removed').filter((name) => name.endsWith('.seg'))).toHaveLength(1);
-    host.restart();
-    expect(host.rows).toBe(2);
-    host.run(25 * HOUR, HOUR / 2);
-    expect(host.fs.list('/v/tsdb/removed').filter((name) => name.endsWith('.seg'))).toEqual([]);
-  },
-);
+test('rows expire after keep, and the removed partitions are logged', () => {
+  const host = new Host();
+  const now = host.clock.now();
+  for (const day of [29, 20, 0]) host.insert(now - day * DAY);
+  host.vnode.flush();
+  host.run(2 * DAY, HOUR / 2);
+  expect(host.rows).toBe(2);
+  expect(host.logLines.join('\n')).toMatch(
+    /vgId:\d+, partitions 18489 are older than keep 30 on 2020/,
+  );
+  expect(host.fs.list('/v/tsdb/removed').filter((name) => name.endsWith('.seg'))).toHaveLength(1);
+  host.restart();
+  expect(host.rows).toBe(2);
+  host.run(25 * HOUR, HOUR / 2);
+  expect(host.fs.list('/v/tsdb/removed').filter((name) => name.endsWith('.seg'))).toEqual([]);
+});
 
-test.each(LEVELS)(
-  "a supertable's own keep expires its rows earlier, but not by a clock that is ahead (level %i)",
-  (level) => {
-    const host = new Host(level);
-    const now = host.clock.now();
-    for (const day of [29, 20, 6, 0]) host.insert(now - day * DAY);
-    host.vnode.flush();
-    host.vnode.setConfig({ ...host.vnode.config, stableKeeps: [{ uid: METERS, days: 10 }] });
-    host.clock.jump(40 * DAY);
-    host.run(120_000);
-    host.clock.jump(-40 * DAY);
-    host.run(120_000);
-    expect(host.rows).toBe(2);
-    host.run(5 * DAY, HOUR / 2);
-    expect(host.rows).toBe(1);
-    host.restart();
-    expect(host.rows).toBe(1);
-  },
-);
+test("a supertable's own keep expires its rows earlier, but not by a clock that is ahead", () => {
+  const host = new Host();
+  const now = host.clock.now();
+  for (const day of [29, 20, 6, 0]) host.insert(now - day * DAY);
+  host.vnode.flush();
+  host.vnode.setConfig({ ...host.vnode.config, stableKeeps: [{ uid: METERS, days: 10 }] });
+  host.clock.jump(40 * DAY);
+  host.run(120_000);
+  host.clock.jump(-40 * DAY);
+  host.run(120_000);
+  expect(host.rows).toBe(2);
+  host.run(5 * DAY, HOUR / 2);
+  expect(host.rows).toBe(1);
+  host.restart();
+  expect(host.rows).toBe(1);
+});
 
-test.each(LEVELS)('nothing expires until the mnode has confirmed keep (level %i)', (level) => {
-  const host = new Host(level);
+test('nothing expires until the mnode has confirmed keep', () => {
+  const host = new Host();
   host.insert(host.clock.now() - 29 * DAY);
   host.vnode.flush();
   const { config } = host.vnode;
@@ -205,34 +181,28 @@ test.each(LEVELS)('nothing expires until the mnode has confirmed keep (level %i)
   expect(host.rows).toBe(1);
 });
 
-test.each(LEVELS)(
-  "a supertable's keep writes nothing if none of its rows have expired (level %i)",
-  (level) => {
-    const host = new Host(level);
-    host.insert(host.clock.now() - DAY);
-    host.vnode.flush();
-    const keep = { uid: METERS, days: 10 };
-    host.vnode.setConfig({ ...host.vnode.config, stableKeeps: [keep] });
-    const { appliedVersion } = host.vnode;
-    host.run(3 * HOUR, HOUR);
-    expect(host.vnode.appliedVersion).toBe(appliedVersion);
-  },
-);
+test("a supertable's keep writes nothing if none of its rows have expired", () => {
+  const host = new Host();
+  host.insert(host.clock.now() - DAY);
+  host.vnode.flush();
+  const keep = { uid: METERS, days: 10 };
+  host.vnode.setConfig({ ...host.vnode.config, stableKeeps: [keep] });
+  const { appliedVersion } = host.vnode;
+  host.run(3 * HOUR, HOUR);
+  expect(host.vnode.appliedVersion).toBe(appliedVersion);
+});
 
-test.each(LEVELS)(
-  "a supertable's expiry that failed on a full disk is retried (level %i)",
-  (level) => {
-    const host = new Host(level);
-    host.insert(host.clock.now() - 20 * DAY);
-    host.vnode.setConfig({ ...host.vnode.config, stableKeeps: [{ uid: METERS, days: 10 }] });
-    host.fs.fail({ operation: 'write', code: 'ENOSPC', times: Infinity });
-    host.run(2000);
-    expect(host.rows).toBe(1);
-    host.fs.heal();
-    host.run(120_000);
-    expect(host.rows).toBe(0);
-  },
-);
+test("a supertable's expiry that failed on a full disk is retried", () => {
+  const host = new Host();
+  host.insert(host.clock.now() - 20 * DAY);
+  host.vnode.setConfig({ ...host.vnode.config, stableKeeps: [{ uid: METERS, days: 10 }] });
+  host.fs.fail({ operation: 'write', code: 'ENOSPC', times: Infinity });
+  host.run(2000);
+  expect(host.rows).toBe(1);
+  host.fs.heal();
+  host.run(120_000);
+  expect(host.rows).toBe(0);
+});
 
 test('a host whose clock resets to 1970 accepts rows of both the real time and its own', () => {
   const host = new Host();
@@ -248,8 +218,8 @@ test('a host whose clock resets to 1970 accepts rows of both the real time and i
 });
 
 /** A host with flushed rows that are 25, 15 and 0 days old. */
-function hostWithRows(level?: number): Host {
-  const host = new Host(level);
+function hostWithRows(): Host {
+  const host = new Host();
   for (const day of [25, 15, 0]) host.insert(host.clock.now() - day * DAY);
   host.vnode.flush();
   return host;
@@ -339,12 +309,12 @@ test('a removal is no event of the feed, and leaves schemas without old rows com
   expect(vnode.retention.removedBefore(other.uid)).toBe(-Infinity);
 });
 
-test('what a lower feature level may have removed stays counted as removed', () => {
-  const host = hostWithRows(OLD_LEVEL);
+test('what an old release may have removed stays counted as removed', () => {
+  const host = hostWithRows();
   host.setKeep('database', 10);
-  expect(host.visibleRows).toBe(3);
-  host.run(5000);
-  host.level = BUILD_LEVEL;
+  // Below feature level 37, a removal named only its partitions.
+  const partitions = [25, 15].map((day) => Math.floor(host.clock.now() / DAY) - day);
+  host.vnode.retention.log([], partitions);
   host.run(1000);
   const cutoff = host.clock.now() - 10 * DAY;
   host.setKeep('database', 30);

@@ -1,7 +1,6 @@
 /** Links become the deleted rows, which stay those that a scan found before the delete. */
 import { crc32 } from 'node:zlib';
 import { diskAccountOf, type FileSystem } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
 import type { FileOperation, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { A, B, METERS, creationOf } from '../../test/sole-vnode.ts';
@@ -149,20 +148,6 @@ test('an unflushed delete whose file is compacted gets its own flush', () => {
   settle(host);
   expect(kinds(host)).toEqual(['rows', 'undo']);
   check();
-});
-
-test('links stay while a replica may be of release 0.5.0', () => {
-  let level: number = Level.undo;
-  const host = withFile(100, { featureLevel: () => level });
-  const checks = [deleteRange(host, 1, 0, 9), deleteRange(host, 2, 0, 19)];
-  compact(host);
-  settle(host);
-  expect(kinds(host)).toEqual(['seg', 'seg', 'undo', 'undo']);
-  expect(copy(host, new UndoVnode())).toBe(host.vnode.undo.usage().snapshotBytes);
-  level = Level.undoExtracts;
-  settle(host);
-  expect(kinds(host)).toEqual(['rows', 'rows', 'undo', 'undo']);
-  for (const check of checks) check();
 });
 
 test('a running undo keeps its position, and a running snapshot its files', () => {

@@ -21,7 +21,6 @@ function deleteWith(host: UndoVnode, from: number, to: number, own: Partial<Fram
   const kinds = new Set<string>();
   const sink: FrameSink = {
     valuesToCopy: 0,
-    isCompact: false,
     link: (entry, path) => undo.files.link(1, entry, path),
     write(frame) {
       kinds.add(frame.kind);
@@ -43,12 +42,12 @@ function scanned(host: UndoVnode, from: number, to: number): Cell[][] {
 const sortedText = (rows: Cell[][]): string => rows.map(String).sort().join('\n');
 
 test.each([
-  ['copies all within its budget', 20, { valuesToCopy: 1000 }, ['rows']],
-  ['copies several batches', MANY, { valuesToCopy: Infinity }, ['rows']],
-  ['links all flushed rows without a budget', 20, {}, ['links', 'rows']],
-  ['links the second table', 20, { valuesToCopy: 40 }, ['links', 'rows']],
-  ['links from the middle of a table', MANY, { valuesToCopy: 1 }, ['links', 'rows']],
-  ['copies what cannot be linked', 20, { link: () => false }, ['rows']],
+  ['copies all within its budget', 20, { valuesToCopy: 1000 }, ['runs']],
+  ['copies several batches', MANY, { valuesToCopy: Infinity }, ['runs']],
+  ['links all flushed rows without a budget', 20, {}, ['links', 'runs']],
+  ['links the second table', 20, { valuesToCopy: 40 }, ['links', 'runs']],
+  ['links from the middle of a table', MANY, { valuesToCopy: 1 }, ['links', 'runs']],
+  ['copies what cannot be linked', 20, { link: () => false }, ['runs']],
 ])('a delete %s', (_, count, sink, kinds) => {
   const host = new UndoVnode().fill(count, [A, B]);
   host.change(host.deletion(B, 3, 4));
@@ -83,7 +82,7 @@ test('a file without a checksum is copied, because a snapshot could not send its
   const earlier = host.vnode.store.earlierRows(Uint32Array.of(1), all);
   for (const { entry } of earlier.segments(1, 1, all).files) Object.assign(entry.info, { crc: 0 });
   earlier.close();
-  expect(deleteWith(host, 0, 2, {})).toEqual(['rows']);
+  expect(deleteWith(host, 0, 2, {})).toEqual(['runs']);
 });
 
 test('many linked ranges are read in several pages', () => {

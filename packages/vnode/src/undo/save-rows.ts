@@ -34,8 +34,6 @@ export interface ChangedTables extends FrameOrigin {
 export interface FrameSink {
   /** The values that may still be copied before files are linked instead. It is counted down. */
   valuesToCopy: number;
-  /** Whether all replicas can read frames of runs. */
-  readonly isCompact: boolean;
   write(frame: UndoFrame): void;
   /** Returns false if the file cannot be linked. */
   link(entry: SegmentEntry, path: string): boolean;
@@ -175,7 +173,7 @@ class RowFrames {
     const { version, schemaUid, columns } = this.changed;
     const hasNewValues = this.#hasNewValues;
     const { batch, tables } = this.rows.take();
-    const kind = this.sink.isCompact ? 'runs' : 'rows';
+    const kind = 'runs';
     const types = vectorTypes(columns, hasNewValues);
     const vectors = vectorCodec.encode(batch, types, runsOf({ kind, tables }));
     this.sink.write({ kind, version, schemaUid, columns, tables, hasNewValues, vectors });

@@ -94,14 +94,14 @@ test.each([
   [9, [sealed(5), sealed(7), LINK]],
 ])('a snapshot of version %i has the sealed files up to it', (version, expected) => {
   const { files } = withStatement();
-  expect(files.pin(version).files).toMatchObject(expected);
+  expect(files.pin(version, []).files).toMatchObject(expected);
   files.load(9);
-  expect(files.pin(version).files).toMatchObject(expected);
+  expect(files.pin(version, []).files).toMatchObject(expected);
 });
 
 test('removed files stay until the last snapshot is released', () => {
   const { disk, files, names } = withStatement();
-  const [first, second] = [files.pin(5), files.pin(5)];
+  const [first, second] = [files.pin(5, []), files.pin(5, [])];
   files.remove([1]);
   expect(files.ids()).toEqual([]);
   first.release();
@@ -115,7 +115,7 @@ test('removed files stay until the last snapshot is released', () => {
 
 test('a removal that waits for a snapshot spares the files that were loaded since', () => {
   const { files } = withStatement();
-  const snapshot = files.pin(7);
+  const snapshot = files.pin(7, []);
   files.remove([1]);
   files.load(7);
   snapshot.release();
@@ -128,7 +128,7 @@ test.each([
   ['EBADF', 'the read failed'],
 ])('only a bad sector makes a pinned file corrupt: %s', (code, expected) => {
   const { fs, files } = withStatement();
-  const [file] = files.pin(5).files;
+  const [file] = files.pin(5, []).files;
   const read = (): never => {
     throw Object.assign(new Error('the read failed'), { code });
   };

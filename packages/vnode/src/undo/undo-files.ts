@@ -351,12 +351,12 @@ export class UndoFiles {
   }
 
   /**
-   * Pins the files of the records up to the flushed `version`, for a snapshot. If the snapshot's
-   * `segments` are given, a link to a file that is sent anyway is replaced with an alias.
+   * Pins the files of the records up to the flushed `version`, for a snapshot. A link to a file
+   * that is sent anyway, such as one of the snapshot's `segments`, is replaced with an alias.
    */
-  pin(version: number, segments?: readonly SegmentEntry[]): PinnedUndoFiles {
+  pin(version: number, segments: readonly SegmentEntry[]): PinnedUndoFiles {
     const pinned = this.lostIds().map((id) => emptyFile(lostName(id)));
-    const sent = segments && new Set(segments.map(segmentKey));
+    const sent = new Set(segments.map(segmentKey));
     const names = new Set<string>();
     for (const { files, links, receipts } of this.#statements.values()) {
       const flushed = files.filter((file) => file.unsealedBytes === undefined);
@@ -365,13 +365,13 @@ export class UndoFiles {
       for (const { name } of covered)
         if (receipts.has(receiptName(name))) pinned.push(emptyFile(receiptName(name)));
       for (const { name, crc } of [...covered, ...links.values()]) {
-        if (sent?.has(contentKey(name)) === true) {
+        if (sent.has(contentKey(name))) {
           pinned.push(emptyFile(aliasName(name)));
           continue;
         }
         pinned.push(this.#pinned(name, crc));
         names.add(name);
-        sent?.add(contentKey(name));
+        sent.add(contentKey(name));
       }
     }
     const release = (): void => {

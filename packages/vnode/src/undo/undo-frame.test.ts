@@ -31,7 +31,7 @@ describe.each<UndoFrame>([
     vectors: bytes,
   },
 ])('a frame of $kind', (frame) => {
-  const stored = encodeFrame(frame, true);
+  const stored = encodeFrame(frame);
 
   test('is read back', () => {
     expect(read(stored)).toEqual({ frame, end: OFFSET + stored.length, crc: crc32(stored) });

@@ -39,7 +39,7 @@ const copied = {
 };
 
 const undoFrame = union({
-  /** Copied rows. */
+  /** Copied rows, as release 0.5.0 wrote them. */
   rows: variant(1, copied),
   /** The rows in these ranges of linked segment files. */
   links: variant(2, {
@@ -84,9 +84,9 @@ function gainsByDeflating(frame: UndoFrame, bodyBytes: number): boolean {
 }
 
 /** Encodes a frame after its length and checksum. */
-export function encodeFrame(frame: UndoFrame, mayDeflate = false): Uint8Array {
+export function encodeFrame(frame: UndoFrame): Uint8Array {
   let body: Uint8Array = encode(undoFrame, frame);
-  if (mayDeflate && gainsByDeflating(frame, body.length))
+  if (gainsByDeflating(frame, body.length))
     body = Buffer.concat([Uint8Array.of(DEFLATED), deflateRawSync(body, { level: 1 })]);
   const framed = new Uint8Array(HEADER_BYTES + body.length);
   const header = new DataView(framed.buffer);

@@ -6,7 +6,7 @@ const link = (undoId: number) => ({ undoId, name: `${undoId}-4-99.seg`, size: 10
 
 test('a shared file counts once, for its newest change', () => {
   const rows = { undoId: 1, name: '1-4-4-99.undo', size: 7 };
-  const { bytes, byChange } = usageOf([rows, link(1), link(3), link(2)], [], true);
+  const { bytes, byChange } = usageOf([rows, link(1), link(3), link(2)], []);
   expect([bytes, Object.fromEntries(byChange)]).toEqual([107, { 1: 7, 2: 0, 3: 100 }]);
 });
 
@@ -15,8 +15,8 @@ test('a file counts as replaced only if none of its links stays', () => {
     { ...link(2), awaitsExtract: true },
     { ...link(3), isRemoved: true },
   ];
-  expect(usageOf(passing, [], true)).toMatchObject({ bytes: 0, replacedBytes: 100 });
-  expect(usageOf([link(1), ...passing], [], true)).toMatchObject({ bytes: 100, replacedBytes: 0 });
+  expect(usageOf(passing, [])).toMatchObject({ bytes: 0, replacedBytes: 100 });
+  expect(usageOf([link(1), ...passing], [])).toMatchObject({ bytes: 100, replacedBytes: 0 });
 });
 
 test('a link counts when its segment has left the store, and a repeated count reads no disk', () => {

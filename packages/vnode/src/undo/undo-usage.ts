@@ -31,12 +31,8 @@ export interface SizedFile {
   readonly awaitsExtract?: boolean;
 }
 
-/** `live` are the store's segments. Without `hasAliases`, a snapshot sends each link as a file. */
-export function usageOf(
-  files: readonly SizedFile[],
-  live: readonly SegmentEntry[],
-  hasAliases: boolean,
-): UndoUsage {
+/** `live` are the store's segments. */
+export function usageOf(files: readonly SizedFile[], live: readonly SegmentEntry[]): UndoUsage {
   const counted = new Set(files.length === 0 ? [] : live.map(segmentKey));
   const sent = new Set(counted);
   const byChange = new Map<number, number>();
@@ -58,7 +54,7 @@ export function usageOf(
       byChange.set(file.undoId, (byChange.get(file.undoId) ?? 0) + ownBytes);
       bytes += ownBytes;
     }
-    if (file.isRemoved === true || (hasAliases && sent.has(key))) continue;
+    if (file.isRemoved === true || sent.has(key)) continue;
     sent.add(key);
     snapshotBytes += file.size;
   }
