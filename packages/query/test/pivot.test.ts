@@ -1,4 +1,4 @@
-/** Pivots and filtered aggregates with rollups, grants, many columns, and older dnodes. */
+/** Pivots and filtered aggregates with rollups, grants and many columns. */
 import { MS_PER_DAY } from '@tdnode/common';
 import { openWithTables, type DirectServer } from '@tdnode/testcluster';
 import { ManualClock } from '@tdnode/testkit';

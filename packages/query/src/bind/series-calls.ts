@@ -36,7 +36,7 @@ export function withCallsBySeries(
 
 /** The input of `functions/rate-by-series.ts`. */
 function packed(value: Expr, series: readonly Expr[], exprs: Exprs): Expr {
-  // An older dnode reads every packed value as a double.
+  // A dnode of 0.7.0 reads every packed value as a double.
   const needsCast = isWideType(value.type) && exprs.featureLevel < Level.wideStates;
   const number = needsCast ? exprs.call('cast', [value], DOUBLE) : value;
   const ascendingKeys = series.flatMap((key) => [key, exprs.boolean(false)]);
