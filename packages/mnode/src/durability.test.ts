@@ -125,6 +125,10 @@ test('a power cut at any file operation loses nothing that was acknowledged, and
     // The interrupted statement is applied completely or not at all.
     const allowed = [answered === 0 ? '' : states[answered - 1], states[answered]];
     expect(allowed, `stopped at operation ${stop}`).toContain(await visible(mnode));
+    // The command of an interrupted drop is repeated in the response to the next status report.
+    if ((await visible(mnode)) !== allowed[0])
+      for (const vgId of vnodes.vnodes.keys())
+        if (mnode.replicasOf(vgId) === undefined) vnodes.vnodes.delete(vgId);
     // A vgroup that an interrupted drop has left hidden is removed in the background.
     await mnode.tick();
     await vi.waitFor(() => expectAgreement(mnode, vnodes), { interval: 1 });

@@ -201,7 +201,9 @@ test('a new leader keeps undelivered changes while it is still querying the vgro
   vnodes.failure = undefined;
   await group.until(() => group.leader !== undefined);
   await steps(100);
-  await expectAgreement(group.leader!.mnode!, vnodes);
+  // A response waits until the leader's background records are committed, which takes steps.
+  const agreement = expectAgreement(group.leader!.mnode!, vnodes).then(() => true);
+  expect(await group.waitFor(agreement)).toBe(true);
 });
 
 test('one of three mnodes cannot lead and returns 828, but two can', async () => {

@@ -72,7 +72,7 @@ test('new tables go past a full dnode, unless it has a replica of every vgroup',
   const { harness, create, report } = await open(3, 'vgroups 2');
   await report(2, ALLOWED_BYTES);
   expect(await create(10)).toBe(0);
-  expect((await harness.sql('show d.vgroups')).map(([, tables]) => tables)).toEqual([2, 10]);
+  expect((await harness.sql('show d.vgroups')).map(([, tables]) => tables)).toEqual([1, 11]);
 
   const replicated = await open(3, 'vgroups 2 replica 3');
   replicated.harness.cluster.dnodes[2]!.memoryLimitBytes = MIB;

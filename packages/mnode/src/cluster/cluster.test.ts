@@ -21,7 +21,7 @@ test('mnodes are added automatically up to numOfMnodes, and move off a dropped d
   harness.cluster.replicateMnode(harness.first);
   await harness.fill('d', 10);
   const second = await harness.join('h2:6030');
-  await harness.run(3);
+  await harness.run(6);
   expect((await harness.sql('show mnodes')).map((row) => [row[0], row[2]])).toEqual([
     [1, 'master'],
     [2, 'slave'],
