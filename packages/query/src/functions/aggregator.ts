@@ -215,8 +215,6 @@ export interface StateRecipe {
   readonly extras?: readonly string[];
   /** Without this flag, a rollup of the function accepts only numeric columns. */
   readonly takesAnyType?: true;
-  /** The feature level from which `create tsma` may name the function. */
-  readonly level?: number;
   /**
    * Converts the stored results of `needs`, in that order, to a partial state. For `sum`, the
    * stored count may follow them.
