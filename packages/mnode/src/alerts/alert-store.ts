@@ -127,9 +127,7 @@ export class AlertStore {
 
   /** The counters of a target, for the notifier to update. */
   healthOf(target: string): TargetHealth {
-    const health = this.#health.get(target) ?? { error: '', failures: 0, dropped: 0 };
-    this.#health.set(target, health);
-    return health;
+    return this.#health.getOrInsertComputed(target, () => ({ error: '', failures: 0, dropped: 0 }));
   }
 
   /** One entry per rule. */

@@ -121,9 +121,7 @@ export class Evenness {
 
   /** See `fairShares`. */
   sharesFor(replica: number): readonly number[] {
-    const shares = this.#shares.get(replica) ?? fairShares(this.members, replica);
-    this.#shares.set(replica, shares);
-    return shares;
+    return this.#shares.getOrInsertComputed(replica, () => fairShares(this.members, replica));
   }
 
   apply(db: string, { weight, source, target }: Shift): void {

@@ -187,8 +187,11 @@ export class LoadMeter {
   }
 
   #countPeriod(db: DbState, rows: number, passedMs: number): void {
-    const periods = this.#periods.get(db) ?? { rates: [], rows: 0, elapsedMs: 0 };
-    this.#periods.set(db, periods);
+    const periods = this.#periods.getOrInsertComputed(db, () => ({
+      rates: [],
+      rows: 0,
+      elapsedMs: 0,
+    }));
     periods.rows += rows;
     periods.elapsedMs += passedMs;
     if (periods.elapsedMs < PERIOD_MS) return;

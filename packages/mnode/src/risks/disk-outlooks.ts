@@ -25,11 +25,9 @@ export class DiskOutlooks {
       return [{ dnodeId, kind: 'unknown', why: 'is not being reported' }];
     const own = disks[vnodes.get(vgId)?.space?.disk ?? -1];
     // A replica that does not name its disk may be on any.
-    return (own === undefined ? disks : [own]).map((disk) => {
-      const outlook = this.#judged.get(disk) ?? this.#judge(dnodeId, disk);
-      this.#judged.set(disk, outlook);
-      return outlook;
-    });
+    return (own === undefined ? disks : [own]).map((disk) =>
+      this.#judged.getOrInsertComputed(disk, () => this.#judge(dnodeId, disk)),
+    );
   }
 
   #judge(dnodeId: number, disk: DiskReport): DiskOutlook {

@@ -177,11 +177,7 @@ export class PageReader {
 
 /** Reads a part of a file. The result is shorter than `length` only at the end of the file. */
 export function readPart(fs: FileSystem, path: string, offset: number, length: number): Uint8Array {
-  const handle = fs.open(path, 'read');
-  try {
-    const bytes = new Uint8Array(length);
-    return bytes.subarray(0, handle.read(bytes, offset));
-  } finally {
-    handle.close();
-  }
+  using handle = fs.open(path, 'read');
+  const bytes = new Uint8Array(length);
+  return bytes.subarray(0, handle.read(bytes, offset));
 }

@@ -82,9 +82,7 @@ export class RenamedChildren implements Stage {
   }
 
   #addPayload(vgId: number, changes: readonly Change[]): void {
-    const payloads = this.payloads.get(vgId) ?? [];
-    this.payloads.set(vgId, payloads);
-    payloads.push(encodeChanges(changes));
+    this.payloads.getOrInsert(vgId, []).push(encodeChanges(changes));
   }
 }
 

@@ -29,10 +29,9 @@ export function stageTables(
   db: DbState | undefined,
   record: RecordOf<'stageTables'>,
 ): void {
-  const stage = stages.get(record.stage) ?? {
+  const stage = stages.getOrInsertComputed(record.stage, () => ({
     tables: db?.tables ?? new TableIndex(),
-  };
-  stages.set(record.stage, stage);
+  }));
   visitTableRows(record.rows, (table) => stage.tables.add(table.name, table, stage));
 }
 

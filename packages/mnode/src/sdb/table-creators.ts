@@ -40,8 +40,7 @@ export class TableCreators {
     const end = firstUid + count;
     for (let from = firstUid; from < end; from = bucketEndOf(from)) {
       const to = Math.min(end, bucketEndOf(from));
-      const runs = this.#buckets.get(bucketOf(from)) ?? [];
-      this.#buckets.set(bucketOf(from), runs);
+      const runs = this.#buckets.getOrInsert(bucketOf(from), []);
       const at = runs.findLastIndex((run) => run.from < from) + 1;
       const previous = runs[at - 1];
       if (previous?.user === user && previous.to === from) previous.to = to;

@@ -25,13 +25,9 @@ export interface Verdict {
 
 /** Yields the number of bytes that each step has read. It uses its own reader, so nothing is taken from memory. */
 export function* verifySegment(file: SegmentFile): Generator<number, Verdict> {
-  const prefetch = new SegmentPrefetch(file);
-  try {
-    for (const _ of prefetch.loadRoot()) yield 0;
-    return yield* verifyParts(file, prefetch);
-  } finally {
-    prefetch.close();
-  }
+  using prefetch = new SegmentPrefetch(file);
+  for (const _ of prefetch.loadRoot()) yield 0;
+  return yield* verifyParts(file, prefetch);
 }
 
 function* verifyParts(file: SegmentFile, prefetch: SegmentPrefetch): Generator<number, Verdict> {

@@ -181,12 +181,8 @@ function isSameInfo({ info }: SegmentEntry, reader: SegmentReader): boolean {
 /** The size of a file, or 0 if it does not exist. */
 export function fileBytes(fs: FileSystem, path: string): number {
   if (!fs.exists(path)) return 0;
-  const handle = fs.open(path, 'read');
-  try {
-    return handle.size();
-  } finally {
-    handle.close();
-  }
+  using handle = fs.open(path, 'read');
+  return handle.size();
 }
 
 /**

@@ -20,13 +20,9 @@ export function readManifest(fs: FileSystem, dir: string): Manifest {
  * Writes and syncs the next manifest under a temporary name. Its segments must already be durable.
  */
 export function prepareManifest(fs: FileSystem, dir: string, manifest: Manifest): void {
-  const handle = fs.open(`${dir}/${MANIFEST_TMP}`, 'create');
-  try {
-    handle.write(encodeManifest(manifest), 0);
-    handle.sync();
-  } finally {
-    handle.close();
-  }
+  using handle = fs.open(`${dir}/${MANIFEST_TMP}`, 'create');
+  handle.write(encodeManifest(manifest), 0);
+  handle.sync();
 }
 
 /**

@@ -64,19 +64,15 @@ export function* runChecksum(file: SegmentFile): Generator<void, number> {
   const buffer = new Uint8Array(READ_BYTES);
   const prefetcher = backgroundPrefetcher();
   const whole = { path: file.path, position: 0, length: file.entry.info.sizeBytes };
-  const prefetch = prefetcher && new SequentialPrefetch(prefetcher, whole);
+  using prefetch = prefetcher && new SequentialPrefetch(prefetcher, whole);
   let crc = 0;
-  try {
-    for (let at = 0; ;) {
-      if (prefetch?.reach(at + READ_BYTES) === false) yield;
-      const count = file.read(buffer, at);
-      if (count === 0) return crc;
-      crc = crc32(buffer.subarray(0, count), crc);
-      at += count;
-      prefetch?.pass(at);
-      yield;
-    }
-  } finally {
-    prefetch?.close();
+  for (let at = 0; ;) {
+    if (prefetch?.reach(at + READ_BYTES) === false) yield;
+    const count = file.read(buffer, at);
+    if (count === 0) return crc;
+    crc = crc32(buffer.subarray(0, count), crc);
+    at += count;
+    prefetch?.pass(at);
+    yield;
   }
 }

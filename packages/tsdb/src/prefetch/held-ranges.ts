@@ -39,4 +39,8 @@ export class HeldRanges {
     this.#isClosed = true;
     this.pass(Infinity);
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }

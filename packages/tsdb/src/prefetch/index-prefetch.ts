@@ -62,17 +62,17 @@ export class IndexPrefetch {
     this.#root.close();
     this.#pages.close();
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }
 
 /** Like `file.reader()`, without waiting for the disk. The caller retains the file. */
 export function* openIndex(file: SegmentFile): Generator<undefined, SegmentReader> {
-  const prefetch = new IndexPrefetch(file);
-  try {
-    yield* prefetch.loadRoot();
-    return file.reader();
-  } finally {
-    prefetch.close();
-  }
+  using prefetch = new IndexPrefetch(file);
+  yield* prefetch.loadRoot();
+  return file.reader();
 }
 
 function joinedRanges(path: string, pages: readonly PageEntry[]): WantedRange[] {

@@ -4,15 +4,11 @@ import { IndexPrefetch } from './index-prefetch.ts';
 
 /** All pages of a file's index, and undefined where the work waits for the disk. Throws CorruptionError. */
 export function* loadedPages(file: SegmentFile): Generator<IndexPage | undefined, void> {
-  const prefetch = new IndexPrefetch(file);
-  try {
-    yield* prefetch.loadRoot();
-    const index = file.reader();
-    for (let number = 0; number < index.pages.length; number++) {
-      yield* prefetch.loadPage(number);
-      yield index.page(number);
-    }
-  } finally {
-    prefetch.close();
+  using prefetch = new IndexPrefetch(file);
+  yield* prefetch.loadRoot();
+  const index = file.reader();
+  for (let number = 0; number < index.pages.length; number++) {
+    yield* prefetch.loadPage(number);
+    yield index.page(number);
   }
 }

@@ -119,6 +119,10 @@ export class SegmentPrefetch {
     this.#farParts.close();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   *#reach(to: number): Generator<undefined, void> {
     if (!this.#sequential!.reach(to)) yield;
     this.#reachedTo = Math.max(this.#reachedTo, to);

@@ -32,10 +32,6 @@ function rangesOf(fs: FileSystem, listPaths: () => readonly string[]): WantedRan
 }
 
 function sizeOf(fs: FileSystem, path: string): number {
-  const handle = fs.open(path, 'read');
-  try {
-    return handle.size();
-  } finally {
-    handle.close();
-  }
+  using handle = fs.open(path, 'read');
+  return handle.size();
 }

@@ -310,15 +310,11 @@ export class CompactionPlanner {
       ({ entry }) => !this.#formatChecked.has(entry.seq) && hasShortBlocks(entry, sizes),
     );
     const next = unknown.slice(0, FOOTERS_AT_ONCE);
-    const footers = new HeldRanges(backgroundPrefetcher());
-    try {
-      yield* footers.load(next.flatMap(footerLoads));
-      this.#knowsFormats = unknown.length <= FOOTERS_AT_ONCE;
-      // Files may have been replaced during the wait.
-      this.#readFormats(next.filter((file) => !file.isReleased));
-    } finally {
-      footers.close();
-    }
+    using footers = new HeldRanges(backgroundPrefetcher());
+    yield* footers.load(next.flatMap(footerLoads));
+    this.#knowsFormats = unknown.length <= FOOTERS_AT_ONCE;
+    // Files may have been replaced during the wait.
+    this.#readFormats(next.filter((file) => !file.isReleased));
   }
 
   #readFormats(files: readonly SegmentFile[]): void {

@@ -45,12 +45,8 @@ export interface FileVisitor {
 export function* walkFile(file: SegmentFile, visitor: FileVisitor): Generator<void, void> {
   const { info } = file.entry;
   if (visitor.addWhole(info, info.sizeBytes)) return;
-  const prefetch = new IndexPrefetch(file);
-  try {
-    yield* walkPages(file, visitor, prefetch);
-  } finally {
-    prefetch.close();
-  }
+  using prefetch = new IndexPrefetch(file);
+  yield* walkPages(file, visitor, prefetch);
 }
 
 function* walkPages(

@@ -81,12 +81,8 @@ export class PatchWriter {
   }
 
   #read(name: string, offset: number, length: number): Uint8Array {
-    const handle = this.#fs.open(`${this.#dir}/${name}`, 'read');
-    try {
-      const bytes = new Uint8Array(length);
-      return bytes.subarray(0, handle.read(bytes, offset));
-    } finally {
-      handle.close();
-    }
+    using handle = this.#fs.open(`${this.#dir}/${name}`, 'read');
+    const bytes = new Uint8Array(length);
+    return bytes.subarray(0, handle.read(bytes, offset));
   }
 }

@@ -20,8 +20,7 @@ const bySchema = new WeakMap<MetaSchema, Map<string, Kept>>();
 /** The orders that hold for the schema's names and tags as they are at this call. */
 export function keyOrdersOf(schema: MetaSchema, cache: PageCache): KeyOrderCache {
   const { revision } = schema;
-  const orders = bySchema.get(schema) ?? new Map<string, Kept>();
-  bySchema.set(schema, orders);
+  const orders = bySchema.getOrInsertComputed(schema, () => new Map<string, Kept>());
   return {
     get(name) {
       const kept = orders.get(name);

@@ -89,12 +89,8 @@ export function metaLogRanges(fs: FileSystem, folder: string): FileRange[] {
 }
 
 function wholeFile(fs: FileSystem, path: string): FileRange {
-  const handle = fs.open(path, 'read');
-  try {
-    return { path, position: 0, length: handle.size() };
-  } finally {
-    handle.close();
-  }
+  using handle = fs.open(path, 'read');
+  return { path, position: 0, length: handle.size() };
 }
 
 function metaLogNames(fs: FileSystem, folder: string): string[] {

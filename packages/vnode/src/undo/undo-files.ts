@@ -226,15 +226,11 @@ export class UndoFiles {
     }
     const file = files.at(-1)!;
     file.last = version;
-    const handle = this.#fs.open(`${this.dir}/${file.name}`, isNew ? 'create' : 'write');
-    try {
-      if (bytes.length === 0) return;
-      handle.write(bytes, file.unsealedBytes!);
-      file.unsealedBytes! += bytes.length;
-      file.crc = crc32(bytes, file.crc);
-    } finally {
-      handle.close();
-    }
+    using handle = this.#fs.open(`${this.dir}/${file.name}`, isNew ? 'create' : 'write');
+    if (bytes.length === 0) return;
+    handle.write(bytes, file.unsealedBytes!);
+    file.unsealedBytes! += bytes.length;
+    file.crc = crc32(bytes, file.crc);
   }
 
   /** Gives a statement a link to a segment file. Returns false if the rows must be copied instead. */
@@ -396,12 +392,8 @@ export class UndoFiles {
         handle.close();
       }
     };
-    const handle = this.#fs.open(path, 'read');
-    try {
-      return { name: `${UNDO_FOLDER}/${name}`, size: handle.size(), crc, read };
-    } finally {
-      handle.close();
-    }
+    using handle = this.#fs.open(path, 'read');
+    return { name: `${UNDO_FOLDER}/${name}`, size: handle.size(), crc, read };
   }
 
   #namesOf(undoId: number): string[] {
@@ -415,12 +407,11 @@ export class UndoFiles {
   }
 
   #statementOf(undoId: number): StatementFiles {
-    let statement = this.#statements.get(undoId);
-    if (statement === undefined) {
-      statement = { files: [], links: new Map(), receipts: new Set() };
-      this.#statements.set(undoId, statement);
-    }
-    return statement;
+    return this.#statements.getOrInsertComputed(undoId, () => ({
+      files: [],
+      links: new Map(),
+      receipts: new Set(),
+    }));
   }
 
   #unlinkRemoved(): void {
