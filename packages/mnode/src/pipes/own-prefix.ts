@@ -10,7 +10,7 @@ export function requireOwnPrefix(sent: readonly PipeOrigin[], known: readonly Pi
   if (own === undefined) return;
   for (const { path, prefix, supertable, isLive } of known.filter(isPrefixedSender)) {
     const isApart = supertable !== undefined && supertable !== (own.supertable ?? supertable);
-    const overlaps = prefix === own.prefix && isLive === true;
+    const overlaps = prefix === own.prefix && isLive;
     if (overlaps && !isApart && path[0] !== own.path[0])
       throw invalidOperation(
         'prefix in use',

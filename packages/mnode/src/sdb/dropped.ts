@@ -3,7 +3,7 @@
  * create it again. The children of a supertable stay in the index, with another owner, and a database
  * keeps its `Contents`. Vnodes hide dropped tables.
  *
- * Below feature level 36, a vgroup whose last table is dropped is closed: it becomes a dropped object
+ * Data of release 0.2.0 may have a vgroup that was closed with its last table: it is a dropped object
  * under its negated vgId, and its vnodes wait in the folder vnode_bak. See docs/internals/formats/mnode.md.
  */
 import {
