@@ -302,6 +302,7 @@ export { exactSize, readAmount, roundedSize } from './config/units.ts';
 export {
   clusterSettingNames,
   UNSET,
+  RETIRED_SETTINGS,
   VALUES_AFTER_UPGRADE,
   configOfSettings,
   isOverridable,

@@ -23,7 +23,7 @@ test('a new cluster is never taken for an upgraded one', async () => {
     if (operation === 'write' && path.includes('/mnode/wal/')) crashes.push(copyFiles(disk));
   };
   const settings = await settingsOn(watched);
-  expect(settings).toContainEqual(expect.arrayContaining(['postgresResults', 'postgres']));
+  expect(settings).toContainEqual(expect.arrayContaining(['autoSplit', '1']));
   expect(crashes.length).toBeGreaterThan(2);
   for (const crashed of crashes) expect(await settingsOn(crashed)).toEqual(settings);
 });

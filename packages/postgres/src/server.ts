@@ -11,8 +11,6 @@ export interface PostgresOptions extends SessionsOptions {
   readonly port: number;
   /** Undefined: all addresses. */
   readonly host?: string;
-  /** The cluster's `postgresResults`, with which a session starts. Default: `postgres`. */
-  readonly results?: () => string;
 }
 
 /** Sessions have no idle timeout, so TCP must find the clients that have vanished. */
@@ -39,7 +37,6 @@ export class PostgresServer {
     this.#log = new RateLimitedLog(logger, 'HTP', systemClock);
     this.table = new SessionTable({
       max,
-      results: () => options.results?.(),
       onFull: (address) =>
         this.#log.warn('full', `all ${max} PostgreSQL connections are taken, most by ${address}`),
     });

@@ -8,13 +8,6 @@ export interface SessionKey {
   readonly secret: number;
 }
 
-/** A session's place in the table. */
-export interface Admission {
-  readonly key: SessionKey;
-  /** The cluster's `postgresResults`, with which the session starts. Undefined: `postgres`. */
-  readonly results: string | undefined;
-}
-
 /** What the table asks of the thread that runs a session. Both ignore a session that has ended. */
 export interface SessionThread {
   cancel(pid: number): Promise<void>;
@@ -24,8 +17,8 @@ export interface SessionThread {
 
 /** The table as one thread uses it. */
 export interface SessionDirectory {
-  /** Admits a client of that IP address. Resolves with undefined if the port is full. */
-  enter(address: string): Promise<Admission | undefined>;
+  /** Admits a client of that IP address. Resolves with its key, or with undefined if the port is full. */
+  enter(address: string): Promise<SessionKey | undefined>;
   leave(pid: number): Promise<void>;
   /** Resolves when the session's thread has stopped its statement. Ignores a wrong key. */
   cancel(key: SessionKey): Promise<void>;
@@ -34,7 +27,6 @@ export interface SessionDirectory {
 /** The limit and callbacks of a `SessionTable`. */
 export interface SessionTableOptions {
   readonly max: number;
-  readonly results: () => string | undefined;
   /** Called when a session is refused or evicted, with the address that has the most. */
   readonly onFull: (address: string) => void;
 }
@@ -76,13 +68,13 @@ export class SessionTable {
       if (entry.thread === thread) this.#entries.delete(pid);
   }
 
-  async #enter(address: string, thread: SessionThread): Promise<Admission | undefined> {
-    const { max, results } = this.#options;
+  async #enter(address: string, thread: SessionThread): Promise<SessionKey | undefined> {
+    const { max } = this.#options;
     // A concurrent login may take the place that an eviction has freed.
     while (this.#entries.size >= max) if (!(await this.#makeRoom(address))) return undefined;
     const key = { pid: this.#unusedPid(), secret: randomInt(-INT32_END, INT32_END) };
     this.#entries.set(key.pid, { ...key, address, thread });
-    return { key, results: results() };
+    return key;
   }
 
   /** Evicts the oldest idle session of the address that has the most, unless that is `newcomer`. */

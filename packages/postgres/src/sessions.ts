@@ -155,13 +155,12 @@ export class PostgresSessions implements SessionThread {
     const database = await firstDatabase(service, user, startup.database);
     const isGone = (): boolean => socket.destroyed || channel.socket.destroyed;
     if (isGone()) return;
-    const admission = await this.#directory.enter(hostOf(socket));
-    if (admission === undefined)
+    const key = await this.#directory.enter(hostOf(socket));
+    if (key === undefined)
       throw new PostgresError(
         SqlState.tooManyConnections,
         `too many clients already: this dnode serves ${maxConnections} sessions (maxConnections)`,
       );
-    const { key, results } = admission;
     if (isGone()) return this.#directory.leave(key.pid);
     socket.once('close', () => {
       this.#byPid.delete(key.pid);
@@ -173,7 +172,6 @@ export class PostgresSessions implements SessionThread {
       user,
       password,
       database,
-      results,
       startupParameters: startup.parameters,
       clientAddress: addressOf(channel),
       key,

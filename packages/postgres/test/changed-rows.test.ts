@@ -1,12 +1,11 @@
-/** A change takes exactly the rows that its select finds, in both of PostgreSQL's dialects. */
+/** A change takes exactly the rows that its select finds. */
 import { startDnode } from '@tdnode/testcluster';
 import { WITH_POSTGRES, conditionTables, expectChangesLikeSelects, sql } from '@tdnode/testkit';
 import pg from 'pg';
 import { onTestFinished, test } from 'vitest';
 
-test.each(['postgres', '0.3'])('generated conditions with the results of %s', async (results) => {
+test('generated conditions', async () => {
   const dnode = await startDnode(WITH_POSTGRES);
-  await sql(dnode, `alter cluster postgresResults '${results}'`);
   for (const text of conditionTables.createTables('d')) await sql(dnode, text);
   const client = new pg.Client({ connectionString: dnode.postgresUrl() });
   await client.connect();

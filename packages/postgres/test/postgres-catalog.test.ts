@@ -5,7 +5,7 @@ import { RunningWork } from '@tdnode/coordinator';
 import { DirectServer } from '@tdnode/testcluster';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { Client } from 'pg';
-import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { replay, SHOP, TOOL_STATEMENTS } from './modelled-tools.ts';
 
 let server: DirectServer;
@@ -50,11 +50,6 @@ async function ask(text: string, client = root): Promise<string> {
   return (await client.query({ text, rowMode: 'array' })).rows.join(';');
 }
 
-describe.each(['0.3', 'postgres'])('with the results of %s', (results) => {
-  beforeAll(async () => {
-    await root.query(`set postgres_results = '${results}'`);
-  });
-
   test.each(TOOL_STATEMENTS)('modelled on $name', async (statement) => {
     expect(await replay(root, statement)).toEqual(statement.rows);
   });
@@ -92,7 +87,6 @@ describe.each(['0.3', 'postgres'])('with the results of %s', (results) => {
     expect(await ask(`select ${rest} order by 1`)).toBe(columns);
     expect(lookUp.mock.calls.some(([db]) => db === 'other')).toBe(columns.includes('v'));
   });
-});
 
 test('relations whose names have the same hash get different oids', async () => {
   await root.query(`create table other.t15419 (ts timestamptz, a int);

@@ -91,7 +91,6 @@ test.each(['common', 'syntax', 'time-types', 'writes', 'parameters'])(
 
 test.each([
   'own',
-  'own-results',
   'own-writes',
   'own-parameters',
   'catalog',

@@ -103,14 +103,7 @@ async function expectRows(stored, db) {
       expect(sorted(await rowsNamed(name)), message).toEqual(ids);
 }
 
-test.each([
-  [2, 'postgres'],
-  [3, 'postgres'],
-  [3.3, 'postgres'],
-  ['postgres', 'postgres'],
-  ['postgres', '0.3'],
-])('the syntax of %s, under postgresResults %s', async (syntax, results) => {
-  await run(`alter cluster postgresResults '${results}'`);
+test.each([2, 3, 3.3, 'postgres'])('the syntax of %s', async (syntax) => {
   await run(...conditionTables.createTables('d'), conditionTables.insertRows('d'));
   const stored = await store(syntax);
   const folder = await dump('d');

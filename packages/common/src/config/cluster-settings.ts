@@ -37,10 +37,19 @@ export const UNSET = 'default';
  * change behaviour that its existing clients may rely on.
  */
 export const VALUES_AFTER_UPGRADE: ReadonlyMap<string, string> = new Map([
-  ['postgresResults', '0.3'],
   ['autoSplit', '0'],
   ['driverDialect', '2'],
 ]);
+
+/**
+ * The settings that only release 0.7.0 uses, with the values that describe this release. Dnodes
+ * report them as if their files had them, so a cluster stores them: an mnode of 0.7.0 would take a
+ * cluster without `postgresResults` for an upgraded one, and store `0.3`. A value that is stored
+ * already stays, for the dnodes of that release.
+ */
+export const RETIRED_SETTINGS: readonly SettingValue[] = [
+  { name: 'postgresResults', value: 'postgres' },
+];
 
 /** The cluster settings among some parameters, as text. */
 export function settingValuesOf(config: Partial<Config>): SettingValue[] {
@@ -52,7 +61,7 @@ export function settingValuesOf(config: Partial<Config>): SettingValue[] {
     });
 }
 
-/** The reverse of `settingValuesOf`. Skips unset settings, and those of later releases. */
+/** The reverse of `settingValuesOf`. Skips unset settings, and those of other releases. */
 export function configOfSettings(values: readonly SettingValue[]): Partial<Config> {
   const config: Record<string, string | number> = {};
   for (const { name, value } of values) {

@@ -20,6 +20,7 @@ import type { Config, ParameterName } from './parameters.ts';
 import { hasFlag, parameterNames, parameters } from './parameters.ts';
 import { readValue, type Reading } from './read-value.ts';
 import { isRemoteName, isRemoteParameter } from './remotes.ts';
+import { findingOfRemoved } from './removed-parameters.ts';
 import type { Finding } from './table/row.ts';
 
 /** A warning or error about one line. */
@@ -95,7 +96,7 @@ export function parseConfig(
     const place = { file: fileName, line: index + 1 };
     const name = byLowerName.get(line.name.toLowerCase());
     const { value, finding } =
-      name === undefined ? unknownName(line.name) : readValue(name, line, values[name]);
+      name === undefined ? unknownName(line) : readValue(name, line, values[name]);
     if (finding !== undefined) problems.push({ ...place, ...quotable(line, name), ...finding });
     if (name === undefined || value === undefined) continue;
     values[name] = value;
@@ -194,8 +195,10 @@ function keyOf(token: string): string {
   return token.split(/[=:]/u, 1)[0]!;
 }
 
-function unknownName(name: string): Reading {
-  const nearest = nearestName(keyOf(name), parameterNames);
+function unknownName(line: ConfigLine): Reading {
+  const finding = findingOfRemoved(line);
+  if (finding !== undefined) return { finding };
+  const nearest = nearestName(keyOf(line.name), parameterNames);
   const hint = nearest === undefined ? '' : `; did you mean ${nearest}?`;
   return { finding: { level: 'warning', text: `unknown parameter, the line is ignored${hint}` } };
 }

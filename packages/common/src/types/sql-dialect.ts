@@ -3,7 +3,10 @@ import { invalidOperation } from '../errors/taos-error.ts';
 
 /** The results of PostgreSQL 15. */
 export const POSTGRES_DIALECT = 15;
-/** The results that release 0.3.0 gave to PostgreSQL's clients: nearly those of dialect 3. */
+/**
+ * The results that release 0.3.0 gave to PostgreSQL's clients: nearly those of dialect 3. Only stored
+ * statements of releases up to 0.7.0 have it, and the `restore statement` of their dumps.
+ */
 export const POSTGRES_0_3_DIALECT = 4;
 
 /**
@@ -29,7 +32,7 @@ const DIALECTS_BY_NAME: ReadonlyMap<string, TdengineDialect> = new Map([
  */
 export type SqlDialect = TdengineDialect | typeof POSTGRES_0_3_DIALECT | typeof POSTGRES_DIALECT;
 
-/** Whether it is one of the two dialects of PostgreSQL's clients. */
+/** Whether it is the dialect of PostgreSQL's clients, or that of their older stored statements. */
 export function isPostgresDialect(dialect: number): boolean {
   return dialect === POSTGRES_DIALECT || dialect === POSTGRES_0_3_DIALECT;
 }

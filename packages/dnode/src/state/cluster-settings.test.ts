@@ -2,6 +2,7 @@ import {
   SharedSettings,
   defaultConfig,
   parseConfig,
+  readWholeFile,
   replaceFile,
   settingValuesOf,
   silentLogger,
@@ -51,6 +52,19 @@ test('the backup parameters that release 0.3.0 has saved apply to vnodes, but no
   const fs = withFile('backupParameters.json', '{"backupWal": 1}');
   const { settings } = start(fs);
   expect([settings.config.backupWal, settings.mnodeConfig.backup.walIntervalMs]).toEqual([1, 0]);
+});
+
+test('a retired setting is reported and saved for release 0.7.0, and otherwise ignored', () => {
+  const fs = new MemoryFileSystem();
+  const { settings } = start(fs);
+  expect(settings.report.file).toContainEqual({ name: 'postgresResults', value: 'postgres' });
+  settings.adopt({ ...sent, values: [...sent.values, { name: 'postgresResults', value: '0.3' }] });
+  const saved = JSON.parse(Buffer.from(readWholeFile(fs, '/data/dnode/settings.json')).toString());
+  expect(saved).toMatchObject({ postgresResults: '0.3' });
+
+  const restarted = start(fs);
+  expect(restarted.warnings).toEqual([]);
+  expect(restarted.settings.config).toEqual({ ...cluster, unset: expect.any(Array) });
 });
 
 test.each(['{', '{"statusInterval": "x"}', '{"timezone": "Mars"}', '{"dataDir": "/"}'])(

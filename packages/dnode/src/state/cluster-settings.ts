@@ -1,4 +1,5 @@
 import {
+  RETIRED_SETTINGS,
   SharedSettings,
   UNSET,
   VALUES_AFTER_UPGRADE,
@@ -41,7 +42,6 @@ export class ClusterSettings implements SettingsHost {
   readonly #logger: Logger;
   readonly #listeners: ((config: Config) => void)[] = [];
   #config: Config;
-  #isStored = false;
   /** What `alter local` has set. */
   #local: Partial<RequestConfig> = {};
   /** What the mnode has sent since the start. */
@@ -59,7 +59,7 @@ export class ClusterSettings implements SettingsHost {
     this.#config = own;
     this.#saved = saved;
     this.#logger = logger;
-    this.file = settingValuesOf(own);
+    this.file = [...settingValuesOf(own), ...RETIRED_SETTINGS];
     this.mnodeConfig = mnodeConfig(own, remotes);
     this.#apply(this.#readSaved());
   }
@@ -72,14 +72,6 @@ export class ClusterSettings implements SettingsHost {
   /** `config` with what `alter local` has set. */
   get values(): Config {
     return { ...this.#config, ...this.shared.current() };
-  }
-
-  /**
-   * The setting `postgresResults`. It is `0.3` while the cluster stores no settings, because such a
-   * cluster is being upgraded, and all its dnodes must give the same results.
-   */
-  get postgresResults(): string {
-    return this.#isStored ? this.#config.postgresResults : '0.3';
   }
 
   get report(): SettingsReport {
@@ -122,8 +114,7 @@ export class ClusterSettings implements SettingsHost {
       overrides,
     );
     this.setLocal(this.#local);
-    this.#isStored = version !== UNSTORED;
-    if (this.#isStored) Object.assign(this.mnodeConfig, mnodeConfig(this.#config, this.#remotes));
+    if (version !== UNSTORED) Object.assign(this.mnodeConfig, mnodeConfig(this.#config, this.#remotes));
     for (const listener of this.#listeners) listener(this.#config);
   }
 

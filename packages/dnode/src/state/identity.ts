@@ -2,6 +2,7 @@ import {
   ErrorCode,
   TaosError,
   errorMessageOf,
+  RETIRED_SETTINGS,
   UNSET,
   readSetting,
   replaceFile,
@@ -124,7 +125,8 @@ export class IdentityFiles {
     if (saved === undefined) return undefined;
     const { version, ...rest } = saved;
     try {
-      const values = Object.entries(rest).map(([name, value]) => ({
+      const used = Object.entries(rest).filter(([name]) => !RETIRED_SETTINGS.some((one) => one.name === name));
+      const values = used.map(([name, value]) => ({
         name,
         value: value === UNSET ? UNSET : readSetting(requireSettingName(name), String(value)),
       }));

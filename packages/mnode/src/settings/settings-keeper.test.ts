@@ -76,10 +76,16 @@ test.each(['timezone', 'backupWal'])('%s outlasts the dnode whose file had it', 
   expect(await term(2, undefined, 'c', 'c')).toBe('c');
 });
 
-test('an upgraded cluster keeps the earlier results for PostgreSQL, whatever the default', async () => {
-  const { term } = clusterWith('postgresResults');
-  expect(await term(1, 'postgres', 'postgres', 'postgres')).toBe('0.3');
-  expect(await term(2, 'postgres', 'postgres', 'postgres')).toBe('0.3');
+test('release 0.7.0 finds postgresResults stored, with the value that it had', async () => {
+  const name = 'postgresResults';
+  const files = ['postgres', 'postgres', 'postgres'];
+  expect(await clusterWith(name).term(1, ...files)).toBe('postgres');
+
+  const { state, term } = clusterWith(name);
+  const kept = { name, value: '0.3', origin: 'upgrade', fileValue: 'postgres', fileOwner: 1 };
+  state.settings = { version: 1, values: [kept] };
+  expect(await term(1, ...files)).toBe('0.3');
+  expect(await term(2, ...files)).toBe('0.3');
 });
 
 test('an upgraded cluster starts without automatic splits', async () => {

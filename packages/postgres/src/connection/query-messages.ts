@@ -178,7 +178,7 @@ export class QueryMessages {
   /** Returns the columns. The first call fixes the parameters' types, since the client encodes by them. */
   async #infer(statement: ParsedStatement): Promise<ResultShape | undefined> {
     this.#subject = statement;
-    const types = parameterTypesOf(statement, this.#session.dialect);
+    const types = parameterTypesOf(statement);
     const signal = new StopController();
     const shape = await this.#executor.supervise(signal, async () =>
       statement.prepared?.describe(types, signal),
@@ -222,7 +222,7 @@ export class QueryMessages {
     this.#session.requireUsable(portal.statement.prepared);
     this.#executor.describe(
       portal,
-      await this.#executor.supervise(portal, () => portal.shape(this.#session.dialect)),
+      await this.#executor.supervise(portal, () => portal.shape()),
     );
   }
 }

@@ -1,5 +1,4 @@
 import {
-  POSTGRES_DIALECT,
   timeZone,
   type Column,
   type TagValue,
@@ -26,9 +25,8 @@ export interface Moment {
 }
 
 /** The zone in which a session's writes read local times: as its queries do. */
-export function inputZoneOf({ timezone, dialect }: RequestContext): TimeZone {
+export function inputZoneOf({ timezone }: RequestContext): TimeZone {
   const zone = timeZone(timezone!);
-  if (dialect !== POSTGRES_DIALECT) return zone;
   return { name: zone.name, offsetMs: (ms) => zone.offsetMs(ms), prefersLater: true };
 }
 

@@ -1,4 +1,4 @@
-import { POSTGRES_DIALECT, StopController, type Account, type SqlDialect } from '@tdnode/common';
+import { StopController, type Account } from '@tdnode/common';
 import { OPEN_TYPE, ParameterTypes, type Parameter } from '@tdnode/sql';
 import type { Outcome, PreparedStatement, ResultShape } from '../statements/statement.ts';
 import { requireType } from '../types/parameters.ts';
@@ -51,10 +51,10 @@ export class Portal extends StopController {
   }
 
   /** The columns, found without starting it. */
-  async shape(dialect: SqlDialect): Promise<ResultShape | undefined> {
+  async shape(): Promise<ResultShape | undefined> {
     const { outcome, statement } = this;
     if (outcome !== undefined) return outcome.kind === 'rows' ? outcome.result : undefined;
-    return statement.prepared?.describe(parameterTypesOf(statement, dialect), this);
+    return statement.prepared?.describe(parameterTypesOf(statement), this);
   }
 
   /** Executes the statement, which is not empty. */
@@ -74,11 +74,10 @@ export class Portal extends StopController {
 }
 
 /** The types with which a description of the statement starts. Throws PostgresError if one is not supported. */
-export function parameterTypesOf(statement: ParsedStatement, dialect: SqlDialect): ParameterTypes {
+export function parameterTypesOf(statement: ParsedStatement): ParameterTypes {
   const oids = statement.inferredOids ?? statement.declaredOids;
   for (const oid of oids) if (oid !== OPEN_TYPE) requireType(oid);
-  // Programs for 0.3.0 pass strings, which drivers send only as `text`. But as that, bytes would be changed.
-  return new ParameterTypes(oids, dialect === POSTGRES_DIALECT ? undefined : 'bytea');
+  return new ParameterTypes(oids);
 }
 
 /** The memory that a value takes. */

@@ -1,10 +1,8 @@
 import {
-  POSTGRES_0_3_DIALECT,
   POSTGRES_DIALECT,
   parseMissingHistory,
   ROOT_USER,
   type Account,
-  type SqlDialect,
   type StopSignal,
 } from '@tdnode/common';
 import type { SqlConnection } from '@tdnode/contracts';
@@ -27,8 +25,6 @@ export interface Login {
   readonly user: string;
   readonly password: string;
   readonly database: string | undefined;
-  /** The default of `postgres_results`. */
-  readonly results?: string | undefined;
   readonly startupParameters: ReadonlyMap<string, string>;
   /** `ip:port` */
   readonly clientAddress: string;
@@ -94,11 +90,10 @@ export class Session implements StatementHost, TransactionHost {
 
   /** Applies the startup parameters. Rejects with TaosError. */
   async start(): Promise<void> {
-    const { user, clientAddress, startupParameters, results = 'postgres' } = this.#login;
+    const { user, clientAddress, startupParameters } = this.#login;
     const { timezone } = this.service.greet({ user, clientAddress, connection: this.connection });
     const initial = new Map([
       ['timezone', serverZoneSetting(timezone)],
-      ['postgres_results', results],
       ['session_authorization', user],
       ['is_superuser', user === ROOT_USER ? 'on' : 'off'],
       ...startupSettings(startupParameters),
@@ -111,10 +106,6 @@ export class Session implements StatementHost, TransactionHost {
   get connection(): SqlConnection {
     const program = this.current.get('application_name') || 'postgres';
     return { token: this.#token, program, pid: 0 };
-  }
-
-  get dialect(): SqlDialect {
-    return this.current.get('postgres_results') === '0.3' ? POSTGRES_0_3_DIALECT : POSTGRES_DIALECT;
   }
 
   get user(): string {
@@ -136,7 +127,7 @@ export class Session implements StatementHost, TransactionHost {
   /** It has no timeout, which would also count the time for which a portal waits for its client. */
   context(signal: StopSignal): RequestContext {
     const { user, password, clientAddress } = this.#login;
-    const { database: pathDb, connection, dialect } = this;
+    const { database: pathDb, connection } = this;
     const timezone = this.current.get('timezone');
     const chosen = this.current.get('missing_history');
     const missingHistory = chosen === 'user' ? undefined : parseMissingHistory(chosen);
@@ -145,7 +136,7 @@ export class Session implements StatementHost, TransactionHost {
       password,
       pathDb,
       timezone,
-      dialect,
+      dialect: POSTGRES_DIALECT,
       missingHistory,
       signal,
       clientAddress,

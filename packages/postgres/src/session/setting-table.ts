@@ -129,7 +129,6 @@ const others: readonly Row[] = [
   ['search_path', '"$user", public', anyText],
   ['server_version_num', '150000'],
   ['statement_timeout', '0', duration],
-  ['postgres_results', 'postgres', oneOf('postgres', '0.3')],
   ['transaction_isolation', 'read committed', isolation],
   ['transaction_read_only', 'off', bool],
   // These control what TDnode does not have, so every value holds.

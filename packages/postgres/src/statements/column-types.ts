@@ -1,7 +1,6 @@
 /** Turns PostgreSQL's types in `create table` and `alter table` into those that TDnode stores. */
 import {
   NARROW_ROW_BYTES_MAX,
-  POSTGRES_DIALECT,
   SqlType,
   rowBytes,
   ticksPerSecond,
@@ -30,7 +29,7 @@ export async function withStoredTypes(
 ): Promise<Statement> {
   const stored = async (table: TableName, written: Columns, usedBytes = 0): Promise<Columns> => {
     await checkPrecision(written, table, host);
-    const columns = written.map((column) => ({ ...column, ...storedType(column, host) }));
+    const columns = written.map((column) => ({ ...column, ...storedType(column) }));
     return withWidths(columns, usedBytes);
   };
   if (statement.kind === 'createTable')
@@ -46,7 +45,7 @@ export async function withStoredTypes(
   if (statement.kind !== 'alterTable' || !('columns' in statement.action)) return statement;
   const { table, action } = statement;
   let usedBytes = 0;
-  if (action.columns.some((column) => isOpen(storedType(column, host)))) {
+  if (action.columns.some((column) => isOpen(storedType(column)))) {
     const { schema } = await Targets.current(table, host);
     usedBytes = rowBytes(action.kind.endsWith('Tag') ? schema.tags : schema.columns);
   }
@@ -56,9 +55,9 @@ export async function withStoredTypes(
 
 type ColumnType = Pick<ColumnDefinition, 'type' | 'length'>;
 
-function storedType({ type, length }: ColumnType, { dialect }: StatementHost): ColumnType {
+function storedType({ type, length }: ColumnType): ColumnType {
   if (type === 'float') {
-    const bits = length ?? (dialect === POSTGRES_DIALECT ? DOUBLE_BITS : SINGLE_BITS);
+    const bits = length ?? DOUBLE_BITS;
     return { type: bits > SINGLE_BITS ? 'double' : 'float', length: undefined };
   }
   // `varchar(n)` keeps TDnode's meaning, so that a schema is the same over every protocol.
@@ -104,6 +103,5 @@ async function checkPrecision(
   if (column === undefined) return;
   const needed = hasMoreDigits(column, MICROSECOND_DIGITS) ? 'ns' : 'us';
   const message = `column "${column.name}" asks for ${column.length} digits of a second, and database ${name} keeps ${kept}: use a database with precision '${needed}'`;
-  if (host.dialect !== POSTGRES_DIALECT) return host.warn(SqlState.warning, message);
   throw new PostgresError(SqlState.featureNotSupported, message, { position: column.start });
 }

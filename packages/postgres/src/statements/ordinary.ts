@@ -189,7 +189,6 @@ class OrdinaryStatement implements PreparedStatement {
     const settings = (): ReadonlyMap<string, string> => host.settings();
     return {
       pid: host.pid,
-      dialect: host.dialect,
       database: host.database,
       publicSchema,
       ownTables: this.#mayNamePublic ? await ownTablesIn(this.#parsed.text, host) : [],
@@ -204,7 +203,6 @@ class OrdinaryStatement implements PreparedStatement {
       return withInputForms(
         statement,
         await Targets.current(statement.table, this.#host),
-        this.#host.dialect,
       );
     if (statement.kind !== 'insertSelect') return withStoredTypes(statement, this.#host);
     const { rule = statement.rule } = this.#options;

@@ -1,4 +1,3 @@
-import type { SqlDialect } from '@tdnode/common';
 import {
   TreeShapes,
   parseStatement,
@@ -17,7 +16,6 @@ const MAX_KEPT_VALUE_LENGTH = 256;
 /** A translated select that has a shape, without its where clause, and what it was translated for. */
 interface Template {
   readonly select: SelectStatement;
-  readonly dialect: SqlDialect;
   readonly types: readonly string[];
   /** The values of the parameters that are used outside the where clause. */
   readonly fixed: ReadonlyMap<number, string>;
@@ -25,7 +23,6 @@ interface Template {
 
 /** The parts of a session that do not tie a template to it. */
 const NEUTRAL: ReadonlySet<keyof TranslationSession> = new Set([
-  'dialect',
   'precision',
   'ownTables',
 ]);
@@ -59,7 +56,7 @@ export class ParsedText {
   /** The tree that the coordinator runs. Throws TaosError. */
   translated(parameters: readonly Parameter[], session: TranslationSession): Statement {
     const template = this.#template;
-    if (template === undefined || !fits(template, parameters, session))
+    if (template === undefined || !fits(template, parameters))
       return this.#translateWhole(parameters, session);
     const { select } = template;
     const written = (this.tree as SelectStatement).branches[0]!.where;
@@ -83,14 +80,13 @@ export class ParsedText {
     });
     const statement = shapes.assign(translateStatement(this.bound(parameters), watched));
     if (statement.kind === 'select' && statement.shape !== undefined && !readsSession)
-      this.#remember(statement, parameters, session);
+      this.#remember(statement, parameters);
     return statement;
   }
 
   #remember(
     select: SelectStatement,
     parameters: readonly Parameter[],
-    { dialect }: TranslationSession,
   ): void {
     const branch = select.branches[0]!;
     const [from] = branch.from;
@@ -110,7 +106,6 @@ export class ParsedText {
     }
     this.#template = {
       select: { ...select, branches: [{ ...branch, where: undefined }] },
-      dialect,
       types: parameters.map(typeOf),
       fixed,
     };
@@ -122,13 +117,12 @@ function typeOf(parameter: Parameter): string {
 }
 
 function fits(
-  { dialect, types, fixed }: Template,
+  { types, fixed }: Template,
   parameters: readonly Parameter[],
-  session: TranslationSession,
 ): boolean {
   const fitsAt = (parameter: Parameter, i: number): boolean =>
     typeOf(parameter) === types[i] &&
     'text' in parameter &&
     parameter.text === (fixed.get(i) ?? parameter.text);
-  return dialect === session.dialect && parameters.every(fitsAt);
+  return parameters.every(fitsAt);
 }

@@ -57,7 +57,7 @@ export function runSessionCalls(
   const ofOther = (item: SelectItem): SelectItem => ({
     ...item,
     expression: withSettings(item.expression),
-    alias: item.alias ?? defaultAlias(item.expression, session.dialect),
+    alias: item.alias ?? defaultAlias(item.expression),
   });
   return withResults(select, (call, definition) => definition.run(call, host), ofOther);
 }

@@ -1,5 +1,5 @@
 /** What the protocol needs to know about statements. Nothing here knows of messages. */
-import type { Account, LogicalType, SqlDialect, StopSignal } from '@tdnode/common';
+import type { Account, LogicalType, StopSignal } from '@tdnode/common';
 import type { Parameter, ParameterTypes } from '@tdnode/sql';
 import type { DataService, QueryResult, RequestContext } from '@tdnode/coordinator';
 import type { SqlState } from '../wire/errors.ts';
@@ -12,7 +12,6 @@ export interface StatementHost {
   readonly account: Account;
   /** The number by which a cancel request names it. */
   readonly pid: number;
-  readonly dialect: SqlDialect;
   /** The current database. `use` changes it. */
   database: string | undefined;
   /** The coordinator's context for one execution, with the current database and zone. */

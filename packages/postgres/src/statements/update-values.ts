@@ -1,9 +1,7 @@
 import {
-  POSTGRES_DIALECT,
   SqlType,
   typeName,
   type Precision,
-  type SqlDialect,
 } from '@tdnode/common';
 import type { Expression, Update } from '@tdnode/sql';
 import type { WriteTarget } from '@tdnode/coordinator';
@@ -15,7 +13,6 @@ import { PostgresError, SqlState } from '../wire/errors.ts';
 export function withInputForms(
   statement: Update,
   { schema, options }: WriteTarget,
-  dialect: SqlDialect,
 ): Update {
   const { columns, tags } = schema;
   const types = new Map([...columns, ...tags].map(({ name, type }) => [name, type]));
@@ -26,7 +23,7 @@ export function withInputForms(
     const value = inputValue(expression, type, options.precision);
     // The cast chooses as PostgreSQL does between the instants of a local time that occurs twice.
     const isTime =
-      dialect === POSTGRES_DIALECT && type === SqlType.TIMESTAMP && value.kind === 'string';
+      type === SqlType.TIMESTAMP && value.kind === 'string';
     return { name, expression: isTime ? castTo('timestamptz', value) : value };
   });
   return { ...statement, assignments };

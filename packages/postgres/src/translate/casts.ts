@@ -1,8 +1,6 @@
 /** Gives casts the type names that the binder reads, and looks up those to types such as `regclass`. */
-import { POSTGRES_DIALECT } from '@tdnode/common';
 import {
   durationOfInterval,
-  durationOfText,
   inferFromCast,
   nativeType,
   type Cast,
@@ -16,7 +14,7 @@ const MICROSECOND_DIGITS = 6;
 
 /** Translates a cast to anything but an array. */
 export function translateCast(written: Cast, scope: Scope): Expression {
-  const sentAs = scope.session.dialect === POSTGRES_DIALECT ? written.sentAs : undefined;
+  const { sentAs } = written;
   const cast = sentAs === undefined ? written : { ...written, type: sentAs };
   const named = nativeType(cast.type) === 'nchar' ? objectName(cast.operand, scope) : undefined;
   return castOf(cast, named ?? scope.translate(cast.operand), scope);
@@ -27,7 +25,7 @@ export function castOf(cast: Cast, operand: Expression, scope: Scope): Expressio
   const type = nativeType(cast.type);
   const { start, end } = cast;
   const isCharacter =
-    /^char(?:acter)?$/.test(cast.type) && scope.session.dialect === POSTGRES_DIALECT;
+    /^char(?:acter)?$/.test(cast.type);
   const length = cast.length ?? (isCharacter ? 1 : undefined);
   if (operand.kind === 'parameter') {
     const types = scope.session.parameterTypes!;
@@ -39,18 +37,13 @@ export function castOf(cast: Cast, operand: Expression, scope: Scope): Expressio
   }
   if (OBJECT_TYPES.has(type)) return objectColumn('oid', type, operand, scope);
   if (type === 'regproc') return functionName(operand, scope);
-  if (cast.type === 'oid') {
-    const own = scope.session.dialect === POSTGRES_DIALECT ? cast.type : type;
-    return { ...cast, operand: asOid(operand, scope), type: own };
-  }
+  if (cast.type === 'oid') return { ...cast, operand: asOid(operand, scope) };
   if (operand.kind === 'bool' && type === 'bool') return operand;
   if (operand.kind === 'string' && length === undefined) {
     if (type === 'nchar' || type === 'uuid') return literal(operand.value, cast);
     if (type === 'json') return scope.expand('to_json(_1)', [operand]);
     // TDnode's own functions and the plan cache read durations.
-    const durationOf =
-      scope.session.dialect === POSTGRES_DIALECT ? durationOfInterval : durationOfText;
-    const duration = type === 'interval' ? durationOf(operand.value) : undefined;
+    const duration = type === 'interval' ? durationOfInterval(operand.value) : undefined;
     if (duration !== undefined) return { kind: 'duration', ...duration, start, end };
   }
   // The blanks that would pad it mean nothing in a comparison.

@@ -1,16 +1,15 @@
 /** The names that PostgreSQL gives to select items without an alias. */
-import { POSTGRES_DIALECT, type SqlDialect } from '@tdnode/common';
 import type { Cast, Expression } from '@tdnode/sql';
 
 /** Undefined for an item that needs no alias, or stands for several columns, as `last(*)` does. */
-export function defaultAlias(expression: Expression, dialect: SqlDialect): string | undefined {
+export function defaultAlias(expression: Expression): string | undefined {
   if (expression.kind === 'star' || expression.kind === 'column') return undefined;
   if (expression.kind === 'call' && /^(?:first|last|last_row|interp)$/.test(expression.name)) {
     const { args } = expression;
     if (args.length > 1 || args[0]?.kind === 'star') return undefined;
   }
   return (
-    nameOf(expression, dialect) ??
+    nameOf(expression) ??
     (expression.kind === 'cast' && !isParameter(expression)
       ? typeName(expression.type.replace('[]', ''))
       : expression.kind === 'case'
@@ -41,25 +40,24 @@ function typeName(written: string): string {
   return SHORT_NAMES.get(written) ?? written;
 }
 
-function nameOf(expression: Expression, dialect: SqlDialect): string | undefined {
+function nameOf(expression: Expression): string | undefined {
   switch (expression.kind) {
     case 'column':
       return expression.name;
     case 'call':
-      if (expression.name === '[]') return nameOf(expression.args[0]!, dialect);
-      if (expression.name === 'trim' && dialect === POSTGRES_DIALECT) return 'btrim';
+      if (expression.name === '[]') return nameOf(expression.args[0]!);
+      if (expression.name === 'trim') return 'btrim';
       return /^\w+(?=$|\[)/.exec(expression.name)?.[0];
     case 'case':
-      if (dialect !== POSTGRES_DIALECT) return undefined;
-      return expression.otherwise && nameOf(expression.otherwise, dialect);
+      return expression.otherwise && nameOf(expression.otherwise);
     case 'cast':
-      return nameOf(expression.operand, dialect);
+      return nameOf(expression.operand);
     case 'now':
     case 'exists':
       return expression.kind;
     case 'subquery': {
       const item = expression.select.branches[0]!.items[0]!;
-      return item.alias ?? nameOf(item.expression, dialect);
+      return item.alias ?? nameOf(item.expression);
     }
     default:
       return undefined;

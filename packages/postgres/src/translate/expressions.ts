@@ -1,5 +1,4 @@
 /** Translates one node of an expression. Subqueries and template arguments are the translator's. */
-import { POSTGRES_DIALECT } from '@tdnode/common';
 import {
   mapParts,
   type Binary,
@@ -34,8 +33,6 @@ export function translateNode(expression: Expression, scope: Scope): Expression 
     );
   switch (expression.kind) {
     case 'number':
-      if (expression.isBound && scope.session.dialect !== POSTGRES_DIALECT)
-        return { ...expression, sentAs: undefined };
       return expression.text.endsWith('.')
         ? { ...expression, text: `${expression.text}0` }
         : expression;
@@ -82,7 +79,7 @@ function translateAnyCall(call: Call, scope: Scope): Expression {
       scope,
     );
   }
-  if (returnsRows(call, scope)) {
+  if (returnsRows(call)) {
     if (rowsOf(call, scope).length === 0) return literal(null, call);
     throw refusal(`${call.name} returns rows: use it in the from clause`, call);
   }
@@ -105,7 +102,7 @@ function translateBinary(expression: Binary, scope: Scope): Expression {
   if (op === '^') return { kind: 'call', name: 'power', args: [left, right], start, end };
   if (op !== 'like' && op !== 'ilike') return { kind: 'binary', op, left, right, start, end };
   if (right.kind === 'null') return castTo('bool', right);
-  // Without a clause, an mnode of the previous release can store the statement too.
+  // A pattern without a backslash needs no clause.
   if (right.kind === 'string' && !right.value.includes('\\')) return { ...expression, left, right };
   return { ...expression, left, right, escape: expression.escape ?? '\\' };
 }

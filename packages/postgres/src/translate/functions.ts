@@ -1,12 +1,10 @@
 /** PostgreSQL's functions and operators, as expressions over TDnode's functions and the catalog. */
-import { POSTGRES_0_3_DIALECT } from '@tdnode/common';
-import { POSTGRES_RESERVED, type Call, type Expression } from '@tdnode/sql';
+import type { Call, Expression } from '@tdnode/sql';
 import { pathItem } from '../session/search-path.ts';
 import { CATALOG_TEMPLATES, translateCatalogCall } from './catalog-functions.ts';
-import { binary, castTo, hasParameter, literal, refusal, requireText } from './nodes.ts';
+import { castTo, hasParameter, literal, refusal, requireText } from './nodes.ts';
 import type { Scope } from './scope.ts';
 
-const IS_BARE = `_1 ~ '^[a-z_][a-z0-9_]*$' and _1 not in ('${POSTGRES_RESERVED.join("', '")}')`;
 const ARRAY_ITEM = String.raw`case when _1 is null then 'NULL' when _printed(_1) !~* '[\s,{}"\\]|^(null)?$' then _printed(_1)
   else '"' || replace(replace(_1::text, '\', '\\'), '"', '\"') || '"' end`;
 
@@ -35,25 +33,6 @@ const TEMPLATES: ReadonlyMap<string, readonly [least: number, most: number, temp
     } as const),
   );
 
-/** With the results of release 0.3.0, these are other names for TDnode's functions. */
-const TEMPLATES_0_3: typeof TEMPLATES = new Map(
-  Object.entries({
-    _printed: [1, 1, '_1::text'],
-    _text: [1, 1, '_1::text'],
-    date_bin: [3, 3, 'time_bucket(_1, _2, _3)'],
-    extract: [2, 2, 'date_part(_1, _2)'],
-    localtimestamp: [0, 0, 'now()'],
-    character_length: [1, 1, 'char_length(_1)'],
-    octet_length: [1, 1, 'length(_1::binary)'],
-    quote_ident: [
-      1,
-      1,
-      `case when ${IS_BARE} then _1 else '"' || replace(_1, '"', '""') || '"' end`,
-    ],
-    quote_literal: [1, 1, "'''' || replace(_1::text, '''', '''''') || ''''"],
-  } as const),
-);
-
 /** Throws TaosError unless a scalar call has such a number of arguments, and no clauses. */
 export function checkCall(call: Call, least: number, most: number): void {
   const { name, args } = call;
@@ -69,9 +48,7 @@ export function checkCall(call: Call, least: number, most: number): void {
 /** Translates a call whose arguments are translated. TDnode's own functions stay as they are. */
 export function translateCall(call: Call, scope: Scope): Expression {
   const { name, args } = call;
-  const older =
-    scope.session.dialect === POSTGRES_0_3_DIALECT ? TEMPLATES_0_3.get(name) : undefined;
-  const definition = older ?? TEMPLATES.get(name);
+  const definition = TEMPLATES.get(name);
   if (definition !== undefined) {
     checkCall(call, definition[0], definition[1]);
     return scope.expand(definition[2], args);
@@ -80,7 +57,7 @@ export function translateCall(call: Call, scope: Scope): Expression {
   if (ofCatalog !== undefined) return ofCatalog;
   if (name === 'pg_backend_pid') return literal(scope.session.pid, call);
   if (name === 'current_setting') return currentSetting(call, scope);
-  if (name === '~' || name === '~*') return regexTest(call, scope);
+  if (name === '~' || name === '~*') return regexTest(call);
   if (name === 'btrim') return { ...call, name: 'trim' };
   return call;
 }
@@ -97,20 +74,7 @@ function currentSetting(call: Call, { session }: Scope): Expression {
   throw refusal(`there is no setting ${name}`, call);
 }
 
-function regexTest(call: Call, { session }: Scope): Expression {
-  if (session.dialect !== POSTGRES_0_3_DIALECT)
-    return {
-      ...call,
-      name: 'regexp_like',
-      args: [...call.args, literal(call.name === '~*' ? 'i' : 'c', call)],
-    };
-  const [text, pattern] = call.args;
-  if (pattern!.kind === 'null') return castTo('bool', pattern!);
-  // In PostgreSQL, `.` matches a line feed too.
-  const flags = call.name === '~*' ? '(?is)' : '(?s)';
-  return {
-    ...call,
-    name: 'regexp_matches',
-    args: [text!, binary('||', literal(flags, call), pattern!)],
-  };
+function regexTest(call: Call): Expression {
+  const flags = literal(call.name === '~*' ? 'i' : 'c', call);
+  return { ...call, name: 'regexp_like', args: [...call.args, flags] };
 }

@@ -1,5 +1,4 @@
 /** Arrays as text: in a result, and through `array_to_string`. Only here can their items come from rows. */
-import { POSTGRES_DIALECT } from '@tdnode/common';
 import type { Call, Expression, SelectBranch, Subquery } from '@tdnode/sql';
 import { requireArray } from './arrays.ts';
 import { checkCall } from './functions.ts';
@@ -59,7 +58,7 @@ function joined(
     arrayInColumn(array.left, scope) === null;
   if (isAfterNull) return joined(array.right, separator, convert, scope);
   if (array.kind === 'call' && array.name === 'array_agg' && array.args.length === 1)
-    return scope.translate({ ...inValueOrder(array, scope), ...aggregate(array.args[0]!) });
+    return scope.translate({ ...inValueOrder(array), ...aggregate(array.args[0]!) });
   if (array.kind === 'call' && array.name === 'array[] of')
     return scope.expand("coalesce(_1, '')", [
       scope.translate(aggregated(array.args[0] as Subquery, aggregate)),
@@ -81,9 +80,9 @@ function joined(
 }
 
 /** PostgreSQL sorts distinct items, by their values and not their texts. */
-function inValueOrder(call: Call, { session }: Scope): Call {
+function inValueOrder(call: Call): Call {
   const { distinct, args, start, end } = call;
-  if (!distinct || session.dialect !== POSTGRES_DIALECT) return call;
+  if (!distinct) return call;
   return { within: [{ expression: args[0]!, descending: false, start, end }], ...call };
 }
 

@@ -1,19 +1,18 @@
 /** What the parts of the translation share. */
-import type { Precision, SqlDialect } from '@tdnode/common';
+import type { Precision } from '@tdnode/common';
 import type { ColumnReference, Expression, ParameterTypes } from '@tdnode/sql';
 import type { CatalogEntry } from '@tdnode/coordinator';
 
 /** The session that a statement is translated for. */
 export interface TranslationSession {
   readonly pid: number;
-  readonly dialect: SqlDialect;
   readonly database: string | undefined;
   /** The database that the schema `public` stands for. */
   readonly publicSchema: string | undefined;
   /** Tables of the current database that hide those of the catalog. */
   readonly ownTables?: readonly string[];
   readonly settings: () => ReadonlyMap<string, string>;
-  /** Of a select without a table. Default: milliseconds, unless a time in it needs microseconds. */
+  /** Of a select without a table. Default: microseconds, as all of PostgreSQL's times have. */
   readonly precision?: Precision | undefined;
   /** Set if the statement is only described, so that its parameters have no values. */
   readonly parameterTypes?: ParameterTypes | undefined;

@@ -1,5 +1,4 @@
 /** Translates selects: their sources, items and clauses. */
-import { POSTGRES_DIALECT } from '@tdnode/common';
 import { hasAggregate } from '@tdnode/query';
 import {
   allFrom,
@@ -88,11 +87,11 @@ export function isAlwaysEmpty({ branches }: SelectStatement, scope: Scope): bool
 function translateBranch(written: SelectBranch, outer: Scope): Translated<SelectBranch> {
   const { branch, scope } = withSources(written, outer);
   const clauses = mapClauses(branch, (part) => scope.translate(part));
-  const isEmpty = hasNoRows(branch, scope);
+  const isEmpty = hasNoRows(branch);
   const arrays = new Map<string, ArrayValue>();
   const items = branch.items.map((item) => {
     const value = valueOfItem(item.expression, scope);
-    const alias = item.alias ?? defaultAlias(item.expression, scope.session.dialect);
+    const alias = item.alias ?? defaultAlias(item.expression);
     const array =
       value.kind === 'null'
         ? null
@@ -114,10 +113,8 @@ function translateBranch(written: SelectBranch, outer: Scope): Translated<Select
 }
 
 /** A function among the items that returns rows is refused unless it returns none. */
-function hasNoRows({ items }: SelectBranch, scope: Scope): boolean {
-  return items.some(({ expression }) =>
-    someExpression(expression, (part) => returnsRows(part, scope)),
-  );
+function hasNoRows({ items }: SelectBranch): boolean {
+  return items.some(({ expression }) => someExpression(expression, (part) => returnsRows(part)));
 }
 
 function valueOfItem(expression: Expression, scope: Scope): Expression {
@@ -174,7 +171,7 @@ function withSources(
   outer: Scope,
 ): { readonly branch: SelectBranch; readonly scope: Scope } {
   const { expression, alias } = branch.items[0]!;
-  if (branch.from.length === 0 && branch.items.length === 1 && returnsRows(expression, outer)) {
+  if (branch.from.length === 0 && branch.items.length === 1 && returnsRows(expression)) {
     const call = expression as Call;
     const values = rowsOf(call, outer);
     outer.charge(values);
@@ -263,11 +260,10 @@ function settingsSource(
 ): FromItem {
   const { start, end } = span;
   const known = ['name', 'setting'];
-  const { session } = scope;
-  // Release 0.3.0 listed the names in lower case.
-  const nameOf = (key: string): string =>
-    session.dialect === POSTGRES_DIALECT ? SETTINGS.get(key)!.name : key;
-  const settings = Array.from(session.settings(), ([key, value]) => [nameOf(key), value]);
+  const settings = Array.from(scope.session.settings(), ([key, value]) => [
+    SETTINGS.get(key)!.name,
+    value,
+  ]);
   // Each row is planned as a select of its own, and drivers ask for one.
   const only = settings.find(([name]) => name === wanted);
   const rows = (only === undefined ? settings : [only]).map((row) =>

@@ -6,7 +6,6 @@ import { expect, test } from 'vitest';
 import { translateStatement } from './translate.ts';
 
 const session = {
-  dialect: 15 as const,
   pid: 1,
   database: 'd',
   publicSchema: 'd',

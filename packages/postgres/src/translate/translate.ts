@@ -2,7 +2,6 @@
  * Translates a tree in PostgreSQL's syntax to one in TDnode's, which can be planned, and printed as
  * text that every dnode reads. Pure.
  */
-import { POSTGRES_DIALECT } from '@tdnode/common';
 import {
   parseExpressionText,
   type Expression,
@@ -18,38 +17,32 @@ import { TreeSize } from './tree-size.ts';
 /** Their texts are constants of this package. */
 const templates = new Map<string, Expression>();
 
-/** What has been found in the whole statement so far. */
-interface Totals {
-  readonly size: TreeSize;
-  /** Whether a select without a table needs microseconds, as all of PostgreSQL's times have. */
-  hasMicroseconds: boolean;
-}
-
 class Translator implements Scope {
   readonly session: TranslationSession;
   readonly members: readonly Member[];
   /** Inside a template, its arguments. */
   readonly #args: readonly Expression[] | undefined;
-  readonly #totals: Totals;
+  /** Of the whole statement so far. */
+  readonly #size: TreeSize;
 
   constructor(
     session: TranslationSession,
-    totals: Totals,
+    size: TreeSize,
     members: readonly Member[] = [],
     args?: readonly Expression[],
   ) {
     this.session = session;
     this.members = members;
-    this.#totals = totals;
+    this.#size = size;
     this.#args = args;
   }
 
   within(member: Member): Scope {
-    return new Translator(this.session, this.#totals, [...this.members, member], this.#args);
+    return new Translator(this.session, this.#size, [...this.members, member], this.#args);
   }
 
   translate(expression: Expression): Expression {
-    this.#totals.size.addNode(expression);
+    this.#size.addNode(expression);
     const isArgument =
       this.#args !== undefined && expression.kind === 'column' && /^_\d$/.test(expression.name);
     if (isArgument) {
@@ -60,28 +53,25 @@ class Translator implements Scope {
     if (expression.kind === 'subquery' && isAlwaysEmpty(expression.select, this))
       return literal(null, expression);
     const node = translateNode(expression, this);
-    if (node.kind === 'cast' && node.type.startsWith('timestamp') && node.operand.kind === 'string')
-      this.#totals.hasMicroseconds ||= /\.\d{3,5}[1-9]/.test(node.operand.value);
-    if (!('select' in expression)) return this.#totals.size.checkHeight(node);
+    if (!('select' in expression)) return this.#size.checkHeight(node);
     const select = translateSelect(expression.select, this).node;
     return { ...(node as typeof expression), select };
   }
 
   expand(template: string, args: readonly Expression[]): Expression {
     if (!templates.has(template)) templates.set(template, parseTemplate(template));
-    return new Translator(this.session, this.#totals, [], args).translate(templates.get(template)!);
+    return new Translator(this.session, this.#size, [], args).translate(templates.get(template)!);
   }
 
   charge(expressions: readonly Expression[]): void {
-    for (const expression of expressions) this.#totals.size.addTree(expression);
+    for (const expression of expressions) this.#size.addTree(expression);
   }
 }
 
 /** Throws TaosError for what has no equivalent. */
 export function translateStatement(statement: Statement, session: TranslationSession): Statement {
-  const totals = { size: new TreeSize(), hasMicroseconds: session.dialect === POSTGRES_DIALECT };
-  const translated = translatePart(statement, '', new Translator(session, totals)) as Statement;
-  const { precision = totals.hasMicroseconds ? 'us' : undefined } = session;
+  const translated = translatePart(statement, '', new Translator(session, new TreeSize())) as Statement;
+  const { precision = 'us' } = session;
   if (translated.kind !== 'select') return translated;
   // The values of an insert are computed for its table.
   const keepsLogicalTypes = session.precision === undefined || undefined;
@@ -93,7 +83,7 @@ export function translateExpression(
   expression: Expression,
   session: TranslationSession,
 ): Expression {
-  return new Translator(session, { size: new TreeSize(), hasMicroseconds: false }).translate(
+  return new Translator(session, new TreeSize()).translate(
     expression,
   );
 }

@@ -100,11 +100,7 @@ export class PreparedFilter {
 
   /** Whether it is a `timestamptz` parameter, whose cast reads it as the comparison would. */
   #isSentInstant(literal: Expression): literal is Cast {
-    if (literal.kind !== 'cast' || literal.sentAs !== 'timestamptz') return false;
-    const { operand } = literal;
-    return (
-      operand.kind === 'string' && (this.#typing !== undefined || operand.value.endsWith('+00'))
-    );
+    return literal.kind === 'cast' && literal.sentAs === 'timestamptz' && literal.operand.kind === 'string';
   }
 
   #subjectOf(column: Expression): Subject | undefined {

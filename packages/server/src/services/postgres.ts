@@ -12,15 +12,13 @@ type Parts = Pick<Core, 'logger' | 'certificates' | 'dnode' | 'coordinator' | 'w
 /** Opens the port for PostgreSQL's clients, if `postgresPort` is set. Throws StartupError. */
 export async function startPostgres(parts: Parts): Promise<PostgresServer | undefined> {
   const { logger } = parts;
-  const { settings } = parts.dnode;
-  const { config } = settings;
+  const { config } = parts.dnode.settings;
   const certificate = parts.certificates.tls;
   const { postgresPort: port, postgresHost, listenHost } = config;
   if (port === 0) return undefined;
   const server = createPostgresServer({
     ...listenAddress(postgresHost === '' ? listenHost : postgresHost, port),
     ...postgresSettings(config, certificate),
-    results: () => settings.postgresResults,
     service: parts.coordinator,
     work: parts.work.own,
     logger,

@@ -259,7 +259,7 @@ export interface NumberLiteral extends Span {
   readonly text: string;
   /** It is a parameter, so its type must not depend on its value. */
   readonly isBound?: true;
-  /** That type, if the dialect tells it from the others of its `form`. */
+  /** That type, if a PostgreSQL client has sent it. */
   readonly sentAs?: PostgresTypeName | undefined;
 }
 
@@ -468,7 +468,7 @@ export interface Cast extends Span {
   readonly isTry?: true;
   /** The column or tag in which a stream stores the result. A value that does not fit it is an error. */
   readonly storedIn?: string;
-  /** It spells a parameter of this type, such as `date`, for which 0.3.0's results use `type`. */
+  /** It spells a parameter of this type, such as `date`, which is more exact than `type`. */
   readonly sentAs?: PostgresTypeName | undefined;
   readonly operand: Expression;
   readonly type: string;

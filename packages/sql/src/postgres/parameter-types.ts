@@ -12,11 +12,8 @@ export const OPEN_TYPE = 0;
  */
 export class ParameterTypes {
   readonly oids: number[];
-  readonly #only: PostgresTypeName | undefined;
 
-  /** With `only`, no other type is inferred. */
-  constructor(declared: readonly number[], only?: PostgresTypeName) {
-    this.#only = only;
+  constructor(declared: readonly number[]) {
     this.oids = [...declared];
   }
 
@@ -36,7 +33,7 @@ export class ParameterTypes {
 
   /** Does nothing if the parameter has a type. */
   infer({ index, isItem }: Reference, name: PostgresTypeName): void {
-    if (this.oids[index] !== OPEN_TYPE || name !== (this.#only ?? name)) return;
+    if (this.oids[index] !== OPEN_TYPE) return;
     const { oid, arrayOid } = postgresTypes[name];
     this.oids[index] = isItem ? arrayOid : oid;
   }

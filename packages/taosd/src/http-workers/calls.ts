@@ -7,7 +7,7 @@ import { bytes, mapped, nothing, type Shape } from '@tdnode/codec';
 import type { ThreadStall, LogEntry } from '@tdnode/common';
 import { call, catalogUpdate, service, stream, type Call } from '@tdnode/contracts';
 import type { MetricsPage } from '@tdnode/monitor';
-import type { Admission, SessionKey } from '@tdnode/postgres';
+import type { SessionKey } from '@tdnode/postgres';
 import type { ProtocolCounts } from '@tdnode/protocols';
 import type { Login } from '@tdnode/rpc';
 import type { StatementEvent, DatabaseChoice } from '@tdnode/coordinator';
@@ -51,7 +51,7 @@ export const mainCalls = service('main', {
 
 /** A worker's `SessionDirectory`, which the main thread serves. */
 export const sessionTableCalls = service('sessionTable', {
-  enter: local(cloned<string>(), cloned<Admission | undefined>()),
+  enter: local(cloned<string>(), cloned<SessionKey | undefined>()),
   leave: local(cloned<number>(), nothing),
   cancel: local(cloned<SessionKey>(), nothing),
 });

@@ -25,9 +25,9 @@ export function serveSessionTable(
   serve(channel, sessionTableCalls, {
     ...directory,
     enter: async (address) => {
-      const admission = await directory.enter(address);
+      const key = await directory.enter(address);
       if (hasExited) table.forget(thread); // while it waited for an eviction
-      return admission;
+      return key;
     },
   });
   return () => {

@@ -254,9 +254,7 @@ describe.each(releasesWith('transfers'))('release %s', (release) => {
       await untilValues(dnode, `centre${round}.readings`, [7, 8]);
     }
 
-    // A cluster that 0.3.0 founded keeps that release's results.
-    expect(await halfOfFive(dnode)).toBe(release === '9f864d55' ? 2.5 : 2);
-    await sql(dnode, "alter cluster postgresResults 'postgres'");
+    // Also in a cluster that 0.3.0 founded, where it was 2.5.
     expect(await halfOfFive(dnode)).toBe(2);
 
     // A new backup shares encrypted files with those of the release.

@@ -1,6 +1,6 @@
 /** The parameters of queries, connections and services. */
 import { checkListenHost, checkTimeZone } from './checks.ts';
-import { checked, float, choice, int32, int8, text, uint16, version } from './row.ts';
+import { checked, float, int32, int8, text, uint16, version } from './row.ts';
 
 /**
  * Rows of the parameter table, in the order in which `taosd -C` prints them. row.ts explains the
@@ -251,11 +251,6 @@ export const serviceParameters = {
     128,
     'server',
     'Address on which postgresPort listens. Empty: listenHost.',
-  ),
-  postgresResults: choice(
-    ['postgres', '0.3'],
-    'server clusterWide',
-    "The results of operators, casts and functions for PostgreSQL's clients. postgres: those of PostgreSQL. 0.3: the results that an upgraded cluster may have kept.",
   ),
   httpMaxThreads: int32(
     2,

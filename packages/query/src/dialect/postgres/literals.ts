@@ -15,7 +15,7 @@ import { isIntegerText } from '../../scalar/postgres/read-value.ts';
 import { BIGINT, DOUBLE, INT, INTERVAL, NUMERIC } from '../../scalar/value-types.ts';
 import type { PlanEnvironment } from '../../types/metadata.ts';
 import { coerced } from './coercion.ts';
-import { PARAMETER_TYPES, anyNumberType } from './parameters.ts';
+import { PARAMETER_TYPES } from './parameters.ts';
 
 const MAX_TICKS = 2n ** 63n - 1n;
 
@@ -39,7 +39,7 @@ export function untypedText(value: Expr): string | undefined {
 /** Reads a string without a type as the integer or fraction that it spells. Other values stay. */
 export function asAnyNumber(value: Expr, context: BindContext): Expr {
   if (value.logical !== 'unknown') return value;
-  if (isOpenParameter(value)) return coerced(value, anyNumberType(context), context);
+  if (isOpenParameter(value)) return coerced(value, DOUBLE, context);
   const text = untypedText(value) ?? '';
   return (
     (isIntegerText(text) ? integerConstant(BigInt(text), context.exprs) : undefined) ??

@@ -26,7 +26,7 @@ import {
   TIMESTAMP,
   typeOf,
 } from '../../scalar/value-types.ts';
-import { FLOAT, SMALLINT, categoryOf, isOpen, isWhole } from './type-rules.ts';
+import { FLOAT, SMALLINT, isOpen } from './type-rules.ts';
 
 /** The values of the other types are read like string literals. */
 export const PARAMETER_TYPES: { readonly [Name in PostgresTypeName]?: ValueType } = {
@@ -58,21 +58,12 @@ const MAX_TRIED_ARGUMENTS = 4;
 
 /** Throws TaosError unless the statement is described. */
 export function bindParameter(reference: ParameterReference, context: BindContext): Expr {
-  const { environment, exprs, dialect } = context;
+  const { environment, exprs } = context;
   const types = environment.parameterTypes;
   if (types === undefined)
     throw syntaxError(`there is no parameter $${reference.index + 1}`, reference.start);
   const type = PARAMETER_TYPES[types.get(reference) ?? 'text'];
-  if (type === undefined) return exprs.openParameter(reference);
-  if (dialect.typing !== undefined) return exprs.constant(null, type);
-  // For 0.3.0's results, all numbers have 64 bits.
-  if (categoryOf(type) === 'number') return exprs.constant(null, isWhole(type) ? BIGINT : DOUBLE);
-  return inStorageType(exprs.constant(null, type), context);
-}
-
-/** The type of an open parameter where any number fits. 0.3.0 described it as an integer. */
-export function anyNumberType({ dialect }: BindContext): ValueType {
-  return dialect.typing === undefined ? BIGINT : DOUBLE;
+  return type === undefined ? exprs.openParameter(reference) : exprs.constant(null, type);
 }
 
 /**
@@ -102,7 +93,7 @@ export function describedCall(
   const given = args.map((arg) =>
     arg.kind === 'constant' && arg.value === null ? typeOf(arg) : arg,
   );
-  for (const types of combinations(given, open, [anyNumberType(context), INT])) {
+  for (const types of combinations(given, open, [DOUBLE, INT])) {
     const result = definition.result(types);
     if (result === undefined) continue;
     for (const i of open) parameterAs(args[i]!, types[i]!, context);

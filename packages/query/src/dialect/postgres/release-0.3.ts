@@ -1,12 +1,14 @@
 /**
- * What release 0.3.0 added to dialect 3 for PostgreSQL's clients: literals take the type of their
+ * Dialect 4, which no session has. It stays for the views, streams, topics and alert rules that
+ * releases up to 0.7.0 have stored under `postgresResults 0.3`, also in their dumps and backups.
+ *
+ * It is what release 0.3.0 added to dialect 3 for PostgreSQL's clients: literals take the type of their
  * place, and intervals and dates work where they are written. No logical type outlives its operator.
  */
 import { SqlType, invalidOperation, isCalendarUnit, isUnsignedType } from '@tdnode/common';
 import { someExpression, type Binary, type Cast, type Expression, type Unary } from '@tdnode/sql';
 import type { BindContext, Site } from '../../bind/context.ts';
 import { bindExpression } from '../../bind/expression.ts';
-import { lacksValue } from '../../bind/open-parameters.ts';
 import { inStorageType } from '../../bind/storage-types.ts';
 import { asNumber } from '../../bind/conversions.ts';
 import { bareName } from '../../bind/syntax.ts';
@@ -25,7 +27,6 @@ import {
   untypedConstant,
 } from './literals.ts';
 import { bindNative, bindNativeCall, isPlainCall } from './native.ts';
-import { bindParameter } from './parameters.ts';
 import { withoutRowValues } from './row-values.ts';
 import { TIME_FUNCTIONS } from './time-functions.ts';
 import { timeArithmetic } from './time-operators.ts';
@@ -39,8 +40,6 @@ export function bindAsIn03(expression: Expression, site: Site): Expr | undefined
   const ofFields = withoutRowValues(expression);
   if (ofFields !== undefined) return bindExpression(ofFields, site);
   switch (expression.kind) {
-    case 'parameter':
-      return bindParameter(expression, context);
     case 'unary':
       return bindOperator(expression, [expression.operand], site);
     case 'binary':
@@ -58,9 +57,9 @@ export function bindAsIn03(expression: Expression, site: Site): Expr | undefined
         args.length > 0 &&
         (TIME_FUNCTIONS.has(name) || name === 'time_bucket_gapfill')
       )
-        throw needsPostgresResults(name);
+        throw notInDialect(name);
       if (expression.argumentNames !== undefined)
-        throw needsPostgresResults(`${name} with named options`);
+        throw notInDialect(`${name} with named options`);
       if (!isPlainCall(expression)) return undefined;
       if (!isNative)
         return POSTGRES_FUNCTIONS.get(name)?.(
@@ -79,10 +78,10 @@ export function bindAsIn03(expression: Expression, site: Site): Expr | undefined
   }
 }
 
-function needsPostgresResults(what: string): Error {
+function notInDialect(what: string): Error {
   return invalidOperation(
     'invalid parameters',
-    `${what} needs PostgreSQL's types: set postgres_results = postgres`,
+    `${what} is not in the dialect of this stored statement: create it again in a PostgreSQL session`,
   );
 }
 
@@ -109,7 +108,7 @@ function bindOperator(
   const isLogical = op === 'and' || op === 'or' || op === 'not';
   // Before a duration, a string is a time.
   const isShift = (op === '+' || op === '-') && operands[1]?.kind === 'duration';
-  const strings = operands.filter(({ kind }) => kind === 'string' || kind === 'parameter');
+  const strings = operands.filter(({ kind }) => kind === 'string');
   if (strings.length === 0 || isShift || !(isLogical || TAKES_NUMBERS.test(op))) return undefined;
   const values = strings
     .map((string) => bindOperand(string, site))
@@ -122,8 +121,7 @@ function bindCast(cast: Cast, site: Site): Expr {
   const { exprs } = context;
   const { type: name, length, operand } = cast;
   const value = bindOperand(operand, site);
-  if (name === 'time') throw needsPostgresResults('the type time');
-  if (name === 'interval' && lacksValue(value, context)) return exprs.constant(null, INTERVAL);
+  if (name === 'time') throw notInDialect('the type time');
   if (name === 'interval' && operand.kind === 'number')
     return coerced(untypedConstant(operand.text, context), INTERVAL, context);
   if (name === 'interval')
@@ -184,7 +182,7 @@ function bindTimeArithmetic(expression: Binary, site: Site): Expr | undefined {
     const date = coerced(bindExpression(left, site), DATE, context);
     const other = asAnyNumber(bindOperand(right, site), context);
     if (other.type === SqlType.TIMESTAMP && !isDate(right))
-      throw needsPostgresResults('date - timestamp');
+      throw notInDialect('date - timestamp');
     return inStorageType(
       timeArithmetic(op, date, coerced(other, isDate(right) ? DATE : BIGINT, context), context),
       context,
@@ -224,5 +222,5 @@ function refuseFieldOfDifference([field, value]: readonly Expression[]): void {
     !isDate(value) &&
     !someExpression(value.right, isInterval);
   if (isDifference)
-    throw needsPostgresResults('a field of a difference of times, other than epoch,');
+    throw notInDialect('a field of a difference of times, other than epoch,');
 }

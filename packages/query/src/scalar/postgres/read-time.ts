@@ -20,7 +20,7 @@ export type TimeKind = 'date' | 'timestamp' | 'timestamptz';
 export interface TimeSettings {
   readonly precision: Precision;
   readonly zone: TimeZone;
-  /** As in release 0.3.0: every kind is an instant, the earlier one if there are two, and nothing is rounded. */
+  /** For stored statements in dialect 4: every kind is an instant, the earlier one if there are two, and nothing is rounded. */
   readonly isAsIn03?: true;
 }
 
