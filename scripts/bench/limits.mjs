@@ -42,7 +42,7 @@ async function stalls(taosd) {
     await taosd.sql(sql);
   const lines = (await (await fetch(`http://${taosd.host}/metrics`)).text()).split('\n');
   const upTo = (seconds) => {
-    const name = `tdnode_thread_held_seconds_bucket{thread="main",le="${seconds}"} `;
+    const name = `tdnode_thread_stall_seconds_bucket{thread="main",le="${seconds}"} `;
     return Number(lines.find((line) => line.startsWith(name)).slice(name.length));
   };
   report('large queries: stalls of the main thread over 0.5 s', upTo('+Inf') - upTo('0.5'), 0);

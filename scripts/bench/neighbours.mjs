@@ -204,7 +204,7 @@ async function fill(server, tables, rows) {
 /** Reads the cumulative histogram of blocking tasks, by thread and upper bound in seconds. */
 async function heldPieces(port) {
   const page = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
-  const line = /^tdnode_thread_held_seconds_bucket\{thread="(\w+)",le="([^"]+)"\} (\d+)$/gmu;
+  const line = /^tdnode_thread_stall_seconds_bucket\{thread="(\w+)",le="([^"]+)"\} (\d+)$/gmu;
   return [...page.matchAll(line)].map(([, thread, bound, count]) => ({
     thread,
     bound,

@@ -79,7 +79,7 @@ function page(
     refusedLogins: () => 7,
     httpThreadConnections: () => [3, 2],
     protocolCounts: () => ({ points: 11, refusedPoints: 12, refusedSeries: 13, unstoredItems: 14 }),
-    featureLevel: () => 36,
+    featureLevel: () => 40,
     transports: () => ({ requests: [], fallbacks: [], queryFrames: 0 }),
     mnodeDamagedFiles: () => 1,
     vnodes: async () => vnodes.map((vnode) => ({ ...follower, ...vnode })),
@@ -143,7 +143,9 @@ test('a vnode: role, versions, lag, sizes', async () => {
     'tdnode_vnode_role{vgroup="5",db="d",role="slave"} 1',
     'tdnode_vnode_lag_versions{vgroup="5",db="d"} 1',
     'tdnode_vnode_log_version{vgroup="5",db="d"} 9',
-    'tdnode_vnode_last_commit_seconds{vgroup="5",db="d"} 0.25',
+    'tdnode_http_worker_connections{worker="1"} 2',
+    'tdnode_vnode_flushes{vgroup="5",db="d"} 1',
+    'tdnode_vnode_last_flush_seconds{vgroup="5",db="d"} 0.25',
   ])
     expect(text.split('\n')).toContain(line);
 });
@@ -185,24 +187,6 @@ test('statements: a histogram whose count is its last bucket', async () => {
     expect(text.split('\n')).toContain(line);
 });
 
-test.each([
-  ['tdnode_vnode_flushes{vgroup="5",db="d"} 1', 'tdnode_vnode_commits{vgroup="5",db="d"} 1'],
-  [
-    'tdnode_vnode_last_flush_seconds{vgroup="5",db="d"} 0.25',
-    'tdnode_vnode_last_commit_seconds{vgroup="5",db="d"} 0.25',
-  ],
-  ['tdnode_http_worker_connections{worker="1"} 2', 'tdnode_door_connections{door="1"} 2'],
-  [
-    'tdnode_thread_stall_seconds_count{thread="http"} 1',
-    'tdnode_thread_held_seconds_count{thread="door"} 1',
-  ],
-])('%s is also served under its older name', async (...lines) => {
-  const stalls = new StallMeter(silentLogger, new ManualClock());
-  stalls.note({ thread: 'http', ms: 30, by: '' });
-  const { text } = await page([{ vgId: 5, stats }], undefined, stalls)();
-  expect(text.split('\n')).toEqual(expect.arrayContaining(lines));
-});
-
 test('a stall is counted, and logged without passwords', async () => {
   const lines: string[] = [];
   const logger: Logger = { ...silentLogger, warn: (_module, text) => void lines.push(text) };
@@ -212,9 +196,9 @@ test('a stall is counted, and logged without passwords', async () => {
   stalls.note({ thread: 'engine', ms: 60, by: '(background work)' });
   const { text } = await page([], undefined, stalls)();
   for (const line of [
-    'tdnode_thread_held_seconds_bucket{thread="main",le="0.05"} 1',
-    'tdnode_thread_held_seconds_bucket{thread="main",le="+Inf"} 2',
-    'tdnode_thread_held_seconds_count{thread="engine"} 1',
+    'tdnode_thread_stall_seconds_bucket{thread="main",le="0.05"} 1',
+    'tdnode_thread_stall_seconds_bucket{thread="main",le="+Inf"} 2',
+    'tdnode_thread_stall_seconds_count{thread="engine"} 1',
   ])
     expect(text.split('\n')).toContain(line);
   expect(lines).toEqual([

@@ -332,38 +332,29 @@ function registerCertificates(registry: Registry, sources: MetricsSources): void
 }
 
 function registerStalls(registry: Registry, meter: StallMeter): void {
-  const register = (name: string, help: string, httpLabel: string): void =>
-    registry.registerMetric(
-      histogram(name, help, () =>
-        meter.counts().map(({ thread, ...counts }) => ({
-          ...counts,
-          label: { thread: thread === 'http' ? httpLabel : thread },
-          bounds: stallBounds,
-        })),
-      ),
-    );
-  register('tdnode_thread_stall_seconds', 'Tasks that blocked a thread for 25 ms or more', 'http');
-  register('tdnode_thread_held_seconds', 'Older name of tdnode_thread_stall_seconds', 'door');
+  registry.registerMetric(
+    histogram('tdnode_thread_stall_seconds', 'Tasks that blocked a thread for 25 ms or more', () =>
+      meter
+        .counts()
+        .map(({ thread, ...counts }) => ({ ...counts, label: { thread }, bounds: stallBounds })),
+    ),
+  );
 }
 
 function registerHttpWorkers(registry: Registry, sources: MetricsSources): void {
-  const register = (name: string, help: string, label: string): void =>
-    registry.registerMetric(
-      new Gauge({
-        name,
-        help,
-        labelNames: [label],
-        registers: [],
-        collect() {
-          this.reset();
-          sources
-            .httpThreadConnections()
-            .forEach((open, thread) => this.set({ [label]: String(thread) }, open));
-        },
-      }),
-    );
-  register('tdnode_http_worker_connections', 'Open REST connections by HTTP worker', 'worker');
-  register('tdnode_door_connections', 'Older name of tdnode_http_worker_connections', 'door');
+  registry.registerMetric(
+    new Gauge({
+      name: 'tdnode_http_worker_connections',
+      help: 'Open REST connections by HTTP worker',
+      labelNames: ['worker'],
+      registers: [],
+      collect() {
+        this.reset();
+        for (const [worker, open] of sources.httpThreadConnections().entries())
+          this.set({ worker: String(worker) }, open);
+      },
+    }),
+  );
 }
 
 /** Each counter's name after `tdnode_`, its help text, and its field. */

@@ -27,9 +27,7 @@ const statsGauges: readonly VnodeGauge<VnodeStats>[] = [
   ],
   ['log_records', 'Records retained in the WAL', ({ logRecords }) => logRecords],
   ['flushes', 'Memtable flushes since startup', ({ commits }) => commits],
-  ['commits', 'Older name of tdnode_vnode_flushes', ({ commits }) => commits],
   ['last_flush_seconds', 'Duration of the last flush', lastFlushSeconds],
-  ['last_commit_seconds', 'Older name of tdnode_vnode_last_flush_seconds', lastFlushSeconds],
   ['version', 'Last applied version', ({ version }) => version],
   ['log_version', 'Last version in the WAL', ({ replication }) => replication.lastVersion],
   [

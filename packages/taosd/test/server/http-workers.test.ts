@@ -65,7 +65,7 @@ let clients: Client[];
 
 beforeAll(async () => {
   process.env['NODE_OPTIONS'] = `${NODE_OPTIONS} ${preloads.join(' ')}`;
-  taosd = await startTaosd({ doorThreads: THREADS, restfulRowLimit: 10_000_000 });
+  taosd = await startTaosd({ httpWorkers: THREADS, restfulRowLimit: 10_000_000 });
   process.env['NODE_OPTIONS'] = NODE_OPTIONS;
   clients = await spread();
 });
@@ -78,8 +78,9 @@ afterAll(async () => {
 /** Returns the number of REST connections per thread, as reported by `/metrics`. */
 async function connections(): Promise<number[]> {
   const page = await fetch(`${taosd.rest}/metrics`).then((answer) => answer.text());
-  return Array.from(page.matchAll(/^tdnode_door_connections\{door="\d"\} (\d+)$/gm), (found) =>
-    Number(found[1]),
+  return Array.from(
+    page.matchAll(/^tdnode_http_worker_connections\{worker="\d"\} (\d+)$/gm),
+    (found) => Number(found[1]),
   );
 }
 
