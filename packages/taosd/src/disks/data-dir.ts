@@ -119,7 +119,10 @@ function choosePrimary(candidates: readonly Candidate[]): Candidate {
   );
 }
 
-/** Keeps an upgraded dnode from starting empty because its line now names another folder. */
+/**
+ * Keeps a dnode from starting empty beside the data folder of release 0.2.0, which read its line as
+ * another folder.
+ */
 function requireNoFormerData(candidate: Candidate): void {
   const { file, line, folder, formerFolder } = candidate;
   if (formerFolder === undefined) return;

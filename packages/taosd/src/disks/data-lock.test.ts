@@ -1,19 +1,17 @@
-/** The lock of a data folder with a working, missing or failing `flock`, and the files of 0.3.0. */
-import { spawnSync } from 'node:child_process';
+/** The lock of a data folder with a working, missing or failing `flock`. */
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { skipUnless } from '@tdnode/testkit';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { lockDataDir } from './data-lock.ts';
 import { lockFile } from './file-lock.ts';
 
 let folder = '';
-let running = '';
+let file = '';
 beforeEach(() => {
   folder = fs.mkdtempSync(path.join(os.tmpdir(), 'taosd-'));
-  running = path.join(folder, 'dnode/.running');
-  fs.mkdirSync(path.dirname(running));
+  file = path.join(folder, 'dnode/.lock');
+  fs.mkdirSync(path.dirname(file));
 });
 afterEach(() => {
   vi.unstubAllEnvs();
@@ -40,7 +38,7 @@ test.each([
     lock.release();
   }
   // Other users cannot open the file, so they cannot lock it.
-  expect(fs.statSync(path.join(folder, 'dnode/.lock')).mode & 0o777).toBe(0o600);
+  expect(fs.statSync(file).mode & 0o777).toBe(0o600);
 });
 
 test('an error of the kernel does not pass as a lock', () => {
@@ -49,30 +47,10 @@ test('an error of the kernel does not pass as a lock', () => {
   expect(() => lockFile(neverOpened)).toThrow('refuses locks (EBADF)');
 });
 
-test('a holder is stale if its process has exited or its pid was reused', () => {
-  const gone = spawnSync(process.execPath, ['-e', '']).pid;
-  const reused = [`${process.ppid} 1 locked`, `${process.ppid}  locked`];
-  for (const holder of [`${gone} 12345`, `${gone} `, ...reused, '0', 'nonsense', '']) {
-    fs.writeFileSync(running, holder);
-    lockDataDir(folder).release();
-    expect(fs.existsSync(running)).toBe(false);
-  }
-});
-
-test('release 0.3.0 without flock holds the folder by its pid and start time', (context) => {
-  skipUnless(context, fs.existsSync('/proc/self/stat'), 'there is no /proc');
-  const holder = (pid: number): string =>
-    `${pid} ${fs.readFileSync(`/proc/${pid}/stat`, 'latin1').split(') ').at(-1)!.split(' ')[19]}`;
-  fs.writeFileSync(running, `${holder(process.ppid)}\n`);
-  expect(() => lockDataDir(folder)).toThrow(`process ${process.ppid}`);
-  fs.writeFileSync(running, `${process.ppid} 1\n`);
+test('the process id that a killed holder has left does not lock the folder', () => {
+  fs.writeFileSync(file, `${process.ppid}\n`);
   const lock = lockDataDir(folder);
-  // That release reads the first two words.
-  expect(fs.readFileSync(running, 'utf8')).toBe(`${holder(process.pid)} locked\n`);
+  expect(fs.readFileSync(file, 'utf8')).toBe(`${process.pid}\n`);
   lock.release();
-});
-
-test('release 0.3.0 without /proc holds the folder by its pid', () => {
-  fs.writeFileSync(running, `${process.ppid} \n`);
-  expect(() => lockDataDir(folder)).toThrow(`if that process is no taosd, delete ${running}`);
+  expect(fs.readFileSync(file, 'utf8')).toBe('');
 });

@@ -84,7 +84,7 @@ test('vnodes spread over locked disks, and a restart, --check and --repair find 
   await fill(dnode);
   const before = spread(dnode);
   expect(counts(dnode)).toEqual([2, 2]);
-  expect(fs.existsSync(`${dnode.secondDataDir}/dnode/.running`)).toBe(true);
+  expect(fs.readFileSync(`${dnode.secondDataDir}/dnode/.lock`, 'utf8')).toMatch(/^\d+\n$/u);
   await dnode.stop('SIGKILL');
   await dnode.start();
   await expectRows(dnode, TABLES);
