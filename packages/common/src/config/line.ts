@@ -16,8 +16,8 @@ const WORD = /\s*(?:@((?:[^@]|@@)*)@|"([^"]*)"|'([^']*)'|@?([^\s#]+))/guy;
 /** TDengine's syntax, in which only `@` quotes. */
 const PLAIN_WORD = /\s*(?:@((?:[^@]|@@)*)@|@?([^\s#]+))/guy;
 /**
- * Quotes and a leading `=` are part of `clusterSecret`, as in 0.2.0: the dnodes of a rolling upgrade
- * must read the same value.
+ * Quotes and a leading `=` are part of `clusterSecret`, as in every release: the dnodes of a rolling
+ * upgrade must read the same value.
  */
 const SECRET_NAME = /^\s*(clusterSecret)(?:=|\s+=\s|\s)/iu;
 

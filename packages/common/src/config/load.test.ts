@@ -139,16 +139,25 @@ test.each(parameterNames.map((name) => [name]))('%s has a default within its ran
 test('defaultConfig applies overrides before deriving values', () =>
   expect(defaultConfig({ serverPort: 1 }).firstEp).toBe('localhost:1'));
 
-test('the legacy alias of httpWorkers is accepted, and the later line wins', () => {
-  const machine = { fqdn: 'h', timezone: 'UTC', locale: 'C' };
-  const loaded = ['doorThreads 3', 'DOORTHREADS 3\nhttpWorkers 4'].map((text) =>
-    parseConfig(text, 'f', machine),
-  );
-  expect(loaded.map(({ config, problems }) => [config.httpWorkers, problems])).toEqual([
-    [3, []],
-    [4, []],
-  ]);
+test.each([
+  ['doorThreads 3', 'warning', 'write httpWorkers'],
+  ['postgresResults postgres', 'warning', 'remove the line'],
+  ['postgresResults 0.3', 'error', 'test your programs on release 0.7.0'],
+  ['POSTGRESRESULTS = "0.3"', 'error', 'test your programs on release 0.7.0'],
+])('the removed parameter in %s says what to do', (line, level, advice) => {
+  const { problems, set } = load(line);
+  expect(problems).toMatchObject([{ level, text: expect.stringContaining(advice) }]);
+  expect(set.size).toBe(0);
 });
+
+test.each(['39', '34', '0', '-1', '39 # the way back'])(
+  'maxFeatureLevel %s is an error that names both ways to upgrade',
+  (value) => {
+    expect(load(`maxFeatureLevel ${value}`).problems).toMatchObject([
+      { level: 'error', text: expect.stringMatching(/through release 0\.7\.0.*stop all dnodes/u) },
+    ]);
+  },
+);
 
 test('a choice is case-insensitive, and any other word is an error', () => {
   const defaults = { fqdn: 'h', timezone: 'UTC', locale: 'C' };

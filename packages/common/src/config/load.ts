@@ -2,8 +2,9 @@
  * Parses taos.cfg, without any I/O. Names are case-insensitive; line.ts has the syntax of a line.
  *
  * Every problem is reported with its file, line, name, value unless secret, and what is allowed:
- * - An unknown name is a warning that suggests the nearest name.
- * - A value out of range is a warning, and the line is ignored (as in TDengine 2.1.2).
+ * - An unknown name is a warning that suggests the nearest name. removed-parameters.ts has exceptions.
+ * - A value out of range is a warning, and the line is ignored (as in TDengine 2.1.2), unless its
+ *   row has `belowMin`.
  * - A value of the wrong type is an error, and the server refuses to start.
  * - A value that fails its row's `check` has the level that the check gives.
  * - Surplus words are an error for a `strict` parameter, and otherwise a warning.
@@ -67,8 +68,6 @@ export interface LoadedConfig {
 type Values = { -readonly [N in ParameterName]: string | number };
 
 const byLowerName = new Map(parameterNames.map((name) => [name.toLowerCase(), name]));
-// `doorThreads` is the former name of `httpWorkers`.
-byLowerName.set('doorthreads', 'httpWorkers');
 
 const adaptiveNames = parameterNames.filter((name) => hasFlag(name, 'adaptive'));
 

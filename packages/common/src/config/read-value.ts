@@ -119,6 +119,7 @@ function readNumber(name: ParameterName, row: NumberParameter, words: readonly s
   if (choices?.includes(value) === false && !Number.isInteger(value)) return error(expected);
   if (value >= row.min && value <= row.max)
     return rest.length === 0 ? { value } : withSurplus(name, value, rest, expected);
+  if (value < row.min && row.belowMin !== undefined) return error(row.belowMin);
   // TDengine ignores a plain number that is out of range.
   return hasFlag(name, 'strict') && words.join(' ') !== digits
     ? error(expected)

@@ -1,8 +1,10 @@
-/** The image's entrypoint, run on this host with `taosd --check-config`. */
+/** The image's entrypoint, run on this host, mostly with `taosd --check-config`. */
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { OLDEST_LEVEL } from '@tdnode/contracts';
+import { LIMIT_MS } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 
@@ -10,12 +12,17 @@ const root = path.resolve(import.meta.dirname, '../../../..');
 const folder = mkdtempSync(path.join(tmpdir(), 'container-variables-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function check(variables: Record<string, string>): SpawnSyncReturns<string> {
+function run(variables: Record<string, string>, ...options: string[]): SpawnSyncReturns<string> {
   const PATH = `${root}/node_modules/.bin:${process.env['PATH']}`;
-  return spawnSync('bash', [`${root}/docker/entrypoint.sh`, 'taosd', '--check-config'], {
+  return spawnSync('bash', [`${root}/docker/entrypoint.sh`, 'taosd', ...options], {
     env: { PATH, TMPDIR: folder, TAOS_CFG_DIR: folder, TAOS_FQDN: '127.0.0.1', ...variables },
     encoding: 'utf8',
+    timeout: LIMIT_MS,
   });
+}
+
+function check(variables: Record<string, string>): SpawnSyncReturns<string> {
+  return run(variables, '--check-config');
 }
 
 test('variables carry any value', () => {
@@ -55,6 +62,20 @@ test.each([
   const { status, stderr } = check({ TAOS_KEEP: value });
   expect(status).toBe(1);
   expect(stderr).toContain(reason);
+});
+
+test('TAOS_MAX_FEATURE_LEVEL below the oldest level stops the start, and names both ways to upgrade', () => {
+  const own = { TAOS_DATA_DIR: `${folder}/held`, TAOS_LOG_DIR: folder };
+  expect(check({ ...own, TAOS_MAX_FEATURE_LEVEL: String(OLDEST_LEVEL) }).status).toBe(0);
+  const { status, stderr } = run({
+    ...own,
+    TDNODE_JOIN: '0',
+    TAOS_MAX_FEATURE_LEVEL: String(OLDEST_LEVEL - 1),
+  });
+  expect(status).toBe(1);
+  expect(stderr).toMatch(/through release .* until tdnode_feature_level is .*stop all dnodes/u);
+  expect(stderr).toContain('taosd does not start');
+  expect(existsSync(own.TAOS_DATA_DIR)).toBe(false);
 });
 
 test('the plant of the compose example has its broker and target, and does not start without a token', () => {

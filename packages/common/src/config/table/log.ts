@@ -205,13 +205,18 @@ export const logParameters = {
     'taosd exits if a data disk keeps it waiting for this long, and fails its health check after half the time. 0: neither.',
     's',
   ),
-  maxFeatureLevel: int32(
-    255,
-    34,
-    255,
-    'server',
-    'The highest feature level that this dnode reports. With the level of an earlier release, an upgraded cluster keeps its old formats and still admits that release. It does not lower a level that the cluster has reached. 34 means 35.',
-  ),
+  maxFeatureLevel: {
+    ...int32(
+      255,
+      40,
+      255,
+      'server',
+      'The highest feature level that this dnode reports. With the level of the last release, an upgraded cluster keeps its old formats and still admits that release. It does not lower a level that the cluster has reached. A value below the range stops the start.',
+    ),
+    // Whoever sets it wants a way back, which ignoring the line would take.
+    belowMin:
+      'this release needs feature level 40, and cannot keep a way back to a lower one: either upgrade through release 0.7.0 until tdnode_feature_level is 40, or remove this line, stop all dnodes and start this release',
+  },
   logStdout: int8(
     0,
     0,

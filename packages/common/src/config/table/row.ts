@@ -29,6 +29,8 @@ export interface NumberParameter {
   readonly max: number;
   /** If present, the allowed values. */
   readonly choices?: readonly number[];
+  /** If present, a value below `min` is an error with this text, instead of being ignored. */
+  readonly belowMin?: string;
   /** Declaring it lets taos.cfg give the value in any unit of the same kind. */
   readonly unit: Unit | undefined;
   readonly flags: string;

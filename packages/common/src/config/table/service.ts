@@ -210,7 +210,7 @@ export const serviceParameters = {
     0,
     64,
     'server',
-    'Threads that serve the REST port, including the main thread. Each parses statements and encodes results for its share of the connections. Those other than the main thread also run the sessions of postgresPort. 0: one thread below four usable cores, otherwise one per two cores, at most 8. More than one needs Linux. The former name `doorThreads` still works.',
+    'Threads that serve the REST port, including the main thread. Each parses statements and encodes results for its share of the connections. Those other than the main thread also run the sessions of postgresPort. 0: one thread below four usable cores, otherwise one per two cores, at most 8. More than one needs Linux.',
   ),
   smlMaxSeries: int32(
     1000000,
