@@ -50,43 +50,43 @@ async function ask(text: string, client = root): Promise<string> {
   return (await client.query({ text, rowMode: 'array' })).rows.join(';');
 }
 
-  test.each(TOOL_STATEMENTS)('modelled on $name', async (statement) => {
-    expect(await replay(root, statement)).toEqual(statement.rows);
-  });
+test.each(TOOL_STATEMENTS)('modelled on $name', async (statement) => {
+  expect(await replay(root, statement)).toEqual(statement.rows);
+});
 
-  const ATTRIBUTES = 'attname from pg_attribute a';
-  const JOINED = `${ATTRIBUTES} join pg_class c on c.oid = attrelid`;
-  const COLUMNS = 'column_name from information_schema.columns';
+const ATTRIBUTES = 'attname from pg_attribute a';
+const JOINED = `${ATTRIBUTES} join pg_class c on c.oid = attrelid`;
+const COLUMNS = 'column_name from information_schema.columns';
 
-  test.each([
-    [`${ATTRIBUTES} where attrelid = 'recent'::regclass`, 'n'],
-    [`${ATTRIBUTES} where attrelid = to_regclass('shop.public.recent')::oid`, 'n'],
-    [`${ATTRIBUTES} where attrelid in (select oid from pg_class where relname = 'recent')`, 'n'],
-    [`${JOINED} and relname like 'rec\\ent'`, 'n'],
-    [
-      `${JOINED}, pg_namespace s where s.oid = relnamespace and nspname = 'public' and relkind = 'v'`,
-      'n',
-    ],
-    [`${ATTRIBUTES}, pg_index where indrelid = attrelid`, ''],
-    [`${ATTRIBUTES}, pg_type where typrelid = attrelid`, ''],
-    [`${COLUMNS} where table_name = 'recent'`, 'n'],
-    [`${COLUMNS} where case when true then quote_ident(table_name) = 'recent' end`, 'n'],
-    [`${JOINED} where relkind = 'v' and (relname = 'recent' or attnum = 1)`, 'n;v'],
-    [`${JOINED} where relkind = 'v' and not relname = 'recent'`, 'v'],
-    [
-      `${ATTRIBUTES} left join pg_class c on c.oid = attrelid and relname = 'recent' where attname = 'v'`,
-      'v;v',
-    ],
-    [`${ATTRIBUTES}, pg_class where relname = 'recent' and attname = 'v'`, 'v;v'],
-    [`${JOINED} where relname = 'recent' union select ${JOINED} where relname = 'costly'`, 'n;v'],
-  ])('a view is planned only for its own columns: %s', async (rest, columns) => {
-    // A cached lookup would not be seen.
-    await server.dnode.core.dnode.mnode.invalidate([{ db: 'other', table: undefined }]);
-    const lookUp = vi.spyOn(server.environment.mnode, 'lookUp');
-    onTestFinished(() => lookUp.mockRestore());
-    expect(await ask(`select ${rest} order by 1`)).toBe(columns);
-    expect(lookUp.mock.calls.some(([db]) => db === 'other')).toBe(columns.includes('v'));
-  });
+test.each([
+  [`${ATTRIBUTES} where attrelid = 'recent'::regclass`, 'n'],
+  [`${ATTRIBUTES} where attrelid = to_regclass('shop.public.recent')::oid`, 'n'],
+  [`${ATTRIBUTES} where attrelid in (select oid from pg_class where relname = 'recent')`, 'n'],
+  [`${JOINED} and relname like 'rec\\ent'`, 'n'],
+  [
+    `${JOINED}, pg_namespace s where s.oid = relnamespace and nspname = 'public' and relkind = 'v'`,
+    'n',
+  ],
+  [`${ATTRIBUTES}, pg_index where indrelid = attrelid`, ''],
+  [`${ATTRIBUTES}, pg_type where typrelid = attrelid`, ''],
+  [`${COLUMNS} where table_name = 'recent'`, 'n'],
+  [`${COLUMNS} where case when true then quote_ident(table_name) = 'recent' end`, 'n'],
+  [`${JOINED} where relkind = 'v' and (relname = 'recent' or attnum = 1)`, 'n;v'],
+  [`${JOINED} where relkind = 'v' and not relname = 'recent'`, 'v'],
+  [
+    `${ATTRIBUTES} left join pg_class c on c.oid = attrelid and relname = 'recent' where attname = 'v'`,
+    'v;v',
+  ],
+  [`${ATTRIBUTES}, pg_class where relname = 'recent' and attname = 'v'`, 'v;v'],
+  [`${JOINED} where relname = 'recent' union select ${JOINED} where relname = 'costly'`, 'n;v'],
+])('a view is planned only for its own columns: %s', async (rest, columns) => {
+  // A cached lookup would not be seen.
+  await server.dnode.core.dnode.mnode.invalidate([{ db: 'other', table: undefined }]);
+  const lookUp = vi.spyOn(server.environment.mnode, 'lookUp');
+  onTestFinished(() => lookUp.mockRestore());
+  expect(await ask(`select ${rest} order by 1`)).toBe(columns);
+  expect(lookUp.mock.calls.some(([db]) => db === 'other')).toBe(columns.includes('v'));
+});
 
 test('relations whose names have the same hash get different oids', async () => {
   await root.query(`create table other.t15419 (ts timestamptz, a int);

@@ -83,23 +83,16 @@ test('a cancel request needs the secret of its session', async () => {
   expect(await cancelCopy(key.secretKey)).toMatchObject({ code: '57014' });
 });
 
-test('a dnode without an mnode logs users in before and after an upgrade', async () => {
+test('a dnode without an mnode logs users in', async () => {
   const cluster = await startCluster({ dnodes: 0, settings: { ...WITH_POSTGRES, numOfMnodes: 1 } });
-  const first = await cluster.join({ maxFeatureLevel: 35 });
+  const first = await cluster.join();
   const second = await cluster.join();
-  await sql(first, "create user old pass 'pw'");
-  expect(await outcome(second, 'old', 'pw')).toBe('clear text');
-
-  await first.stop();
-  first.change({ maxFeatureLevel: 36 });
-  await first.start();
-  await until(async () => expect(await outcome(second, 'root', 'taosdata')).toBe('SCRAM'));
-  expect(await outcome(second, 'old', 'pw')).toBe('clear text');
+  await sql(first, "create user ann pass 'pw'");
+  expect(await outcome(second, 'root', 'taosdata')).toBe('SCRAM');
   expect(await outcome(second, '€'.repeat(64), 'pw')).toBe('28P01');
-  await sql(first, "alter user old pass 'pw'");
-  const { method, ended } = await logIn(second, 'old', 'pw');
+  const { method, ended } = await logIn(second, 'ann', 'pw');
   expect(method).toBe('SCRAM');
-  await sql(first, 'drop user old');
+  await sql(first, 'drop user ann');
   expect(await ended).toMatchObject({ code: '28P01' });
 });
 

@@ -89,17 +89,13 @@ test.each(['common', 'syntax', 'time-types', 'writes', 'parameters'])(
   },
 );
 
-test.each([
-  'own',
-  'own-writes',
-  'own-parameters',
-  'catalog',
-  'pivot',
-  'named-arguments',
-])("TDnode's own replies: %s", async (name) => {
-  const { file, text } = dialogue(name);
-  await expect(await runDialogue(text, await open())).toMatchFileSnapshot(file);
-});
+test.each(['own', 'own-writes', 'own-parameters', 'catalog', 'pivot', 'named-arguments'])(
+  "TDnode's own replies: %s",
+  async (name) => {
+    const { file, text } = dialogue(name);
+    await expect(await runDialogue(text, await open())).toMatchFileSnapshot(file);
+  },
+);
 
 test.each([
   'current_timestamp - 30',

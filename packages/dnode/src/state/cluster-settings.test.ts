@@ -2,7 +2,6 @@ import {
   SharedSettings,
   defaultConfig,
   parseConfig,
-  readWholeFile,
   replaceFile,
   settingValuesOf,
   silentLogger,
@@ -59,7 +58,7 @@ test('a retired setting is reported and saved for release 0.7.0, and otherwise i
   const { settings } = start(fs);
   expect(settings.report.file).toContainEqual({ name: 'postgresResults', value: 'postgres' });
   settings.adopt({ ...sent, values: [...sent.values, { name: 'postgresResults', value: '0.3' }] });
-  const saved = JSON.parse(Buffer.from(readWholeFile(fs, '/data/dnode/settings.json')).toString());
+  const saved = JSON.parse(Buffer.from(fs.readFile('/data/dnode/settings.json')).toString());
   expect(saved).toMatchObject({ postgresResults: '0.3' });
 
   const restarted = start(fs);

@@ -114,7 +114,8 @@ export class ClusterSettings implements SettingsHost {
       overrides,
     );
     this.setLocal(this.#local);
-    if (version !== UNSTORED) Object.assign(this.mnodeConfig, mnodeConfig(this.#config, this.#remotes));
+    if (version !== UNSTORED)
+      Object.assign(this.mnodeConfig, mnodeConfig(this.#config, this.#remotes));
     for (const listener of this.#listeners) listener(this.#config);
   }
 

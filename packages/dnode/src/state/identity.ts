@@ -125,7 +125,9 @@ export class IdentityFiles {
     if (saved === undefined) return undefined;
     const { version, ...rest } = saved;
     try {
-      const used = Object.entries(rest).filter(([name]) => !RETIRED_SETTINGS.some((one) => one.name === name));
+      const used = Object.entries(rest).filter(
+        ([name]) => !RETIRED_SETTINGS.some((one) => one.name === name),
+      );
       const values = used.map(([name, value]) => ({
         name,
         value: value === UNSET ? UNSET : readSetting(requireSettingName(name), String(value)),

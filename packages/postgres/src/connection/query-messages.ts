@@ -220,10 +220,7 @@ export class QueryMessages {
       return this.#executor.execute(portal, execute.limit, 'always');
     }
     this.#session.requireUsable(portal.statement.prepared);
-    this.#executor.describe(
-      portal,
-      await this.#executor.supervise(portal, () => portal.shape()),
-    );
+    this.#executor.describe(portal, await this.#executor.supervise(portal, () => portal.shape()));
   }
 }
 

@@ -1,10 +1,4 @@
-import {
-  timeZone,
-  type Column,
-  type TagValue,
-  type TimeZone,
-  type Vector,
-} from '@tdnode/common';
+import { timeZone, type Column, type TagValue, type TimeZone, type Vector } from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
 import { ColumnBuilder } from '@tdnode/query';
 import {

@@ -37,9 +37,8 @@ export async function authenticate(
   const isPrivate = channel.isEncrypted || isLocalPeer(channel.socket);
   try {
     const challenge = await service.scramChallenge(user, loginOf(channel));
-    if (isPrivate && (challenge?.needsClearText ?? true))
-      return await withClearText(channel, user, service);
-    if (challenge !== undefined) return await withScram(channel, user, service, challenge);
+    if (isPrivate && challenge.needsClearText) return await withClearText(channel, user, service);
+    return await withScram(channel, user, service, challenge);
   } catch (error) {
     if (error instanceof DefaultPasswordError)
       throw new PostgresError(SqlState.invalidAuthorizationSpecification, error.message);
@@ -47,10 +46,6 @@ export async function authenticate(
     const message = `password authentication failed for user "${user}"${isPrivate ? '' : ADVICE}`;
     throw new PostgresError(SqlState.invalidPassword, message, { cause: error });
   }
-  throw new PostgresError(
-    SqlState.invalidAuthorizationSpecification,
-    'the cluster is not upgraded yet, so a login needs TLS or the local host: connect with sslmode=verify-full, or upgrade all dnodes and check maxFeatureLevel',
-  );
 }
 
 async function withClearText(

@@ -31,7 +31,7 @@ const FIRST = initial('n,,n=,r=abc');
 type Step = Buffer | ((nonce: string) => Buffer);
 
 /** Sends the steps to a server that refuses all credentials, and disconnects. */
-async function attempt(steps: readonly Step[], remoteAddress = REMOTE, isUpgraded = true) {
+async function attempt(steps: readonly Step[], remoteAddress = REMOTE) {
   let received = '';
   const checked: (string | ScramProof)[] = [];
   const refuse = (credential: string | ScramProof): Promise<never> => {
@@ -39,7 +39,7 @@ async function attempt(steps: readonly Step[], remoteAddress = REMOTE, isUpgrade
     return Promise.reject(new TaosError(ErrorCode.RPC_AUTH_FAILURE));
   };
   const service: Partial<DataService> = {
-    scramChallenge: async () => (isUpgraded ? CHALLENGE : undefined),
+    scramChallenge: async () => CHALLENGE,
     authenticateScram: refuse,
     authenticate: (_user, password) => refuse(password),
   };
@@ -75,14 +75,10 @@ test('another host without TLS is never asked for clear text, and is told what t
   expect(received).toContain('NNR\0\0\0\x17\0\0\0\nSCRAM-SHA-256\0\0');
   expect(checked).toMatchObject([{ user: 'ann' }]);
   expect(outcome).toMatch(/^28P01 .*needs TLS or the local host.*alter user$/u);
-  expect(await attempt([STARTUP], REMOTE, false)).toMatchObject({
-    outcome: expect.stringContaining('28000 the cluster is not upgraded yet'),
-    received: '',
-  });
 });
 
-test.each([true, false])('the local host may send clear text (upgraded: %s)', async (is) => {
-  expect(await attempt([STARTUP, response('pw\0')], '::1', is)).toMatchObject({
+test('the local host may send clear text', async () => {
+  expect(await attempt([STARTUP, response('pw\0')], '::1')).toMatchObject({
     outcome: '28P01 password authentication failed for user "ann"',
     checked: ['pw'],
   });

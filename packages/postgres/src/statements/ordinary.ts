@@ -200,10 +200,7 @@ class OrdinaryStatement implements PreparedStatement {
   /** Adds what the translation of a write cannot know. */
   async #completed(statement: Statement): Promise<Statement> {
     if (statement.kind === 'update')
-      return withInputForms(
-        statement,
-        await Targets.current(statement.table, this.#host),
-      );
+      return withInputForms(statement, await Targets.current(statement.table, this.#host));
     if (statement.kind !== 'insertSelect') return withStoredTypes(statement, this.#host);
     const { rule = statement.rule } = this.#options;
     return rule === undefined ? statement : { ...statement, rule };

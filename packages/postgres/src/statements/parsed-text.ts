@@ -22,10 +22,7 @@ interface Template {
 }
 
 /** The parts of a session that do not tie a template to it. */
-const NEUTRAL: ReadonlySet<keyof TranslationSession> = new Set([
-  'precision',
-  'ownTables',
-]);
+const NEUTRAL: ReadonlySet<keyof TranslationSession> = new Set(['precision', 'ownTables']);
 
 const shared = new SharedTrees<ParsedText>();
 const shapes = new TreeShapes();
@@ -84,10 +81,7 @@ export class ParsedText {
     return statement;
   }
 
-  #remember(
-    select: SelectStatement,
-    parameters: readonly Parameter[],
-  ): void {
+  #remember(select: SelectStatement, parameters: readonly Parameter[]): void {
     const branch = select.branches[0]!;
     const [from] = branch.from;
     // Such a condition is not a translation of the written one alone.
@@ -116,10 +110,7 @@ function typeOf(parameter: Parameter): string {
   return ('sentAs' in parameter ? parameter.sentAs : undefined) ?? parameter.type;
 }
 
-function fits(
-  { types, fixed }: Template,
-  parameters: readonly Parameter[],
-): boolean {
+function fits({ types, fixed }: Template, parameters: readonly Parameter[]): boolean {
   const fitsAt = (parameter: Parameter, i: number): boolean =>
     typeOf(parameter) === types[i] &&
     'text' in parameter &&

@@ -1,8 +1,4 @@
-import {
-  SqlType,
-  typeName,
-  type Precision,
-} from '@tdnode/common';
+import { SqlType, typeName, type Precision } from '@tdnode/common';
 import type { Expression, Update } from '@tdnode/sql';
 import type { WriteTarget } from '@tdnode/coordinator';
 import { constantOfText } from '../insert/input-forms.ts';
@@ -10,10 +6,7 @@ import { castTo } from '../translate/nodes.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 
 /** Reads the strings that an `update` assigns as `insert` does, such as `'f'` for a BOOL. Pure. */
-export function withInputForms(
-  statement: Update,
-  { schema, options }: WriteTarget,
-): Update {
+export function withInputForms(statement: Update, { schema, options }: WriteTarget): Update {
   const { columns, tags } = schema;
   const types = new Map([...columns, ...tags].map(({ name, type }) => [name, type]));
   const assignments = statement.assignments.map(({ name, expression }) => {
@@ -22,8 +15,7 @@ export function withInputForms(
     if (type === undefined) return { name, expression };
     const value = inputValue(expression, type, options.precision);
     // The cast chooses as PostgreSQL does between the instants of a local time that occurs twice.
-    const isTime =
-      type === SqlType.TIMESTAMP && value.kind === 'string';
+    const isTime = type === SqlType.TIMESTAMP && value.kind === 'string';
     return { name, expression: isTime ? castTo('timestamptz', value) : value };
   });
   return { ...statement, assignments };

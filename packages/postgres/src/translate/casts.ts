@@ -24,8 +24,7 @@ export function translateCast(written: Cast, scope: Scope): Expression {
 export function castOf(cast: Cast, operand: Expression, scope: Scope): Expression {
   const type = nativeType(cast.type);
   const { start, end } = cast;
-  const isCharacter =
-    /^char(?:acter)?$/.test(cast.type);
+  const isCharacter = /^char(?:acter)?$/.test(cast.type);
   const length = cast.length ?? (isCharacter ? 1 : undefined);
   if (operand.kind === 'parameter') {
     const types = scope.session.parameterTypes!;

@@ -70,7 +70,11 @@ class Translator implements Scope {
 
 /** Throws TaosError for what has no equivalent. */
 export function translateStatement(statement: Statement, session: TranslationSession): Statement {
-  const translated = translatePart(statement, '', new Translator(session, new TreeSize())) as Statement;
+  const translated = translatePart(
+    statement,
+    '',
+    new Translator(session, new TreeSize()),
+  ) as Statement;
   const { precision = 'us' } = session;
   if (translated.kind !== 'select') return translated;
   // The values of an insert are computed for its table.
@@ -83,9 +87,7 @@ export function translateExpression(
   expression: Expression,
   session: TranslationSession,
 ): Expression {
-  return new Translator(session, new TreeSize()).translate(
-    expression,
-  );
+  return new Translator(session, new TreeSize()).translate(expression);
 }
 
 /** Finds the selects, conditions and table names of any statement, so that no kind can be forgotten. */

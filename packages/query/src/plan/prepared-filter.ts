@@ -100,7 +100,11 @@ export class PreparedFilter {
 
   /** Whether it is a `timestamptz` parameter, whose cast reads it as the comparison would. */
   #isSentInstant(literal: Expression): literal is Cast {
-    return literal.kind === 'cast' && literal.sentAs === 'timestamptz' && literal.operand.kind === 'string';
+    return (
+      literal.kind === 'cast' &&
+      literal.sentAs === 'timestamptz' &&
+      literal.operand.kind === 'string'
+    );
   }
 
   #subjectOf(column: Expression): Subject | undefined {

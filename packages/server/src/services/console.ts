@@ -41,7 +41,6 @@ export function newConsole(
     clock,
     meter: monitor.meter,
     logins,
-    featureLevel: dnode.features.current,
     health: () => dnode.health(),
     version,
     timezone,

@@ -58,8 +58,7 @@ export function bindAsIn03(expression: Expression, site: Site): Expr | undefined
         (TIME_FUNCTIONS.has(name) || name === 'time_bucket_gapfill')
       )
         throw notInDialect(name);
-      if (expression.argumentNames !== undefined)
-        throw notInDialect(`${name} with named options`);
+      if (expression.argumentNames !== undefined) throw notInDialect(`${name} with named options`);
       if (!isPlainCall(expression)) return undefined;
       if (!isNative)
         return POSTGRES_FUNCTIONS.get(name)?.(
@@ -181,8 +180,7 @@ function bindTimeArithmetic(expression: Binary, site: Site): Expr | undefined {
   if (isDateArithmetic(expression)) {
     const date = coerced(bindExpression(left, site), DATE, context);
     const other = asAnyNumber(bindOperand(right, site), context);
-    if (other.type === SqlType.TIMESTAMP && !isDate(right))
-      throw notInDialect('date - timestamp');
+    if (other.type === SqlType.TIMESTAMP && !isDate(right)) throw notInDialect('date - timestamp');
     return inStorageType(
       timeArithmetic(op, date, coerced(other, isDate(right) ? DATE : BIGINT, context), context),
       context,
@@ -221,6 +219,5 @@ function refuseFieldOfDifference([field, value]: readonly Expression[]): void {
     value.op === '-' &&
     !isDate(value) &&
     !someExpression(value.right, isInterval);
-  if (isDifference)
-    throw notInDialect('a field of a difference of times, other than epoch,');
+  if (isDifference) throw notInDialect('a field of a difference of times, other than epoch,');
 }
