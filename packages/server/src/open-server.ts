@@ -85,9 +85,7 @@ async function joinCluster({ config, dnode, coordinator }: Core): Promise<void> 
 
 /** Creates the callbacks with which the parts end the server, and the promises that they settle. */
 function newEndings(): Pick<Server, 'dropped' | 'lost'> & { readonly endings: Endings } {
-  let onDropped!: Endings['onDropped'];
-  let onLost!: Endings['onLost'];
-  const dropped = new Promise<string>((resolve) => (onDropped = resolve));
-  const lost = new Promise<Error>((resolve) => (onLost = resolve));
+  const { promise: dropped, resolve: onDropped } = Promise.withResolvers<string>();
+  const { promise: lost, resolve: onLost } = Promise.withResolvers<Error>();
   return { dropped, lost, endings: { onDropped, onLost } };
 }

@@ -54,27 +54,23 @@ async function* encode(
   writer: RecordWriter,
   { account }: StatementHost,
 ): AsyncGenerator<CopyPayloads> {
-  const memory = account.claim();
+  using memory = account.claim();
   let value = Buffer.alloc(0);
-  try {
-    for await (const { columns, rows } of batches) {
-      const bound = Math.max(
-        value.length,
-        ...encoders.map((encoder, i) => encoder.bind(columns[i]!, rows)),
-      );
-      memory.set(Math.max(memory.bytes, bound));
-      if (bound > value.length) value = Buffer.alloc(bound);
-      for (let row = 0; row < rows; row++) {
-        for (let i = 0; i < encoders.length; i++)
-          writer.field(i, value, encoders[i]!.put(value, 0, row));
-        if (writer.length < SEND_BYTES) continue;
-        memory.set(Math.max(memory.bytes, bound + 2 * writer.length));
-        yield writer.take();
-      }
+  for await (const { columns, rows } of batches) {
+    const bound = Math.max(
+      value.length,
+      ...encoders.map((encoder, i) => encoder.bind(columns[i]!, rows)),
+    );
+    memory.set(Math.max(memory.bytes, bound));
+    if (bound > value.length) value = Buffer.alloc(bound);
+    for (let row = 0; row < rows; row++) {
+      for (let i = 0; i < encoders.length; i++)
+        writer.field(i, value, encoders[i]!.put(value, 0, row));
+      if (writer.length < SEND_BYTES) continue;
+      memory.set(Math.max(memory.bytes, bound + 2 * writer.length));
+      yield writer.take();
     }
-    writer.end();
-    yield writer.take();
-  } finally {
-    memory.set(0);
   }
+  writer.end();
+  yield writer.take();
 }

@@ -39,14 +39,10 @@ export async function insertValues(
   host: StatementHost,
   signal: StopSignal,
 ): Promise<Outcome> {
-  const memory = host.account.claim();
+  using memory = host.account.claim();
   const { text, tables } = insert;
   const execution = { text, parameters, host, signal, memory, nowMs: systemClock.now() };
-  try {
-    return await Targets.use(tables, host, (targets) => write(insert, targets, execution));
-  } finally {
-    memory.set(0);
-  }
+  return await Targets.use(tables, host, (targets) => write(insert, targets, execution));
 }
 
 async function write(

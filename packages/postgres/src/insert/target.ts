@@ -74,7 +74,7 @@ export class Targets {
     const byDatabase = new Map<string, Set<string>>();
     for (const table of names) {
       const db = targets.#databaseOf(table);
-      byDatabase.set(db, (byDatabase.get(db) ?? new Set<string>()).add(table.name));
+      byDatabase.getOrInsertComputed(db, () => new Set()).add(table.name);
     }
     for (const [db, own] of byDatabase)
       for (const target of await catalog.writeTargets(db, [...own], source))

@@ -59,8 +59,8 @@ class Translator implements Scope {
   }
 
   expand(template: string, args: readonly Expression[]): Expression {
-    if (!templates.has(template)) templates.set(template, parseTemplate(template));
-    return new Translator(this.session, this.#size, [], args).translate(templates.get(template)!);
+    const parsed = templates.getOrInsertComputed(template, parseTemplate);
+    return new Translator(this.session, this.#size, [], args).translate(parsed);
   }
 
   charge(expressions: readonly Expression[]): void {

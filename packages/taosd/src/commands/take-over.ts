@@ -26,26 +26,22 @@ export interface TakeOverRequest {
  */
 export async function runTakeOver(request: TakeOverRequest): Promise<number> {
   const { print, printError } = request;
-  const disks = lockDisks(request.dirs);
-  try {
-    for (const failure of disks.failures) printError(`taosd: ${failure}`);
-    const takeOver = prepareTakeOver(nodeFileSystem, disks.primary, disks.secondary, request.gone);
-    const names = takeOver.gone.map(({ endPoint }) => endPoint).join(' and ');
-    takeOverLines(takeOver).forEach(print);
-    if (takeOver.taken.length + takeOver.released.length === 0) {
-      print(`nothing on this dnode can be taken over from ${names}`);
-      return takeOver.incomplete.length === 0 ? 0 : 1;
-    }
-    if (!request.isConfirmed && !(await confirm(names))) {
-      print('nothing was changed');
-      return 1;
-    }
-    scheduleTakeOver(nodeFileSystem, takeOver);
-    print('start taosd now: it serves all of them');
-    return 0;
-  } finally {
-    disks.release();
+  using disks = lockDisks(request.dirs);
+  for (const failure of disks.failures) printError(`taosd: ${failure}`);
+  const takeOver = prepareTakeOver(nodeFileSystem, disks.primary, disks.secondary, request.gone);
+  const names = takeOver.gone.map(({ endPoint }) => endPoint).join(' and ');
+  takeOverLines(takeOver).forEach(print);
+  if (takeOver.taken.length + takeOver.released.length === 0) {
+    print(`nothing on this dnode can be taken over from ${names}`);
+    return takeOver.incomplete.length === 0 ? 0 : 1;
   }
+  if (!request.isConfirmed && !(await confirm(names))) {
+    print('nothing was changed');
+    return 1;
+  }
+  scheduleTakeOver(nodeFileSystem, takeOver);
+  print('start taosd now: it serves all of them');
+  return 0;
 }
 
 /** Lists the local replicas and describes the possible data loss. */
@@ -70,11 +66,7 @@ function takeOverLines({ taken, incomplete, released, gone }: TakeOver): string[
 }
 
 async function confirm(names: string): Promise<boolean> {
-  const terminal = readline.createInterface({ input: process.stdin, output: process.stdout });
-  try {
-    const answer = await terminal.question(`Is ${names} permanently shut down? (yes/no) `);
-    return answer.trim() === 'yes';
-  } finally {
-    terminal.close();
-  }
+  using terminal = readline.createInterface({ input: process.stdin, output: process.stdout });
+  const answer = await terminal.question(`Is ${names} permanently shut down? (yes/no) `);
+  return answer.trim() === 'yes';
 }

@@ -106,7 +106,7 @@ export async function runDaemon(
     logger?.error('DND', message);
     return 1;
   } finally {
-    disks?.release();
+    disks?.[Symbol.dispose]();
     stopLoggingBugs?.();
     await logger?.close();
   }

@@ -31,7 +31,7 @@ function choose(lines: readonly string[], files: readonly string[] = []): DataDi
 /** Applies the folder changes of one server start and stop. */
 function start(lines = ['a', 'b']): DataDirs {
   const disks = openDisks(choose(lines));
-  disks.release();
+  disks[Symbol.dispose]();
   return disks;
 }
 

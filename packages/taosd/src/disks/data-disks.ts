@@ -6,12 +6,12 @@ import path from 'node:path';
 import type { DnodeIdentity } from '@tdnode/dnode';
 import { reasonOf, StartupError } from '@tdnode/server';
 import { unusable, type DataDirs } from './data-dir.ts';
-import { LockedError, lockDataDir, type DataLock } from './data-lock.ts';
+import { LockedError, lockDataDir } from './data-lock.ts';
 import { addUsedFolders, readContents, readIdentity, writeOwner } from './disk-files.ts';
 import { makeFolder } from '../host/startup-checks.ts';
 
 /** Locked folders. A secondary one that could not be locked is among the failures. */
-export interface DataDisks extends DataDirs, DataLock {}
+export interface DataDisks extends DataDirs, Disposable {}
 
 /**
  * Opens the folders for the server; the primary one must exist. Throws StartupError if another
@@ -27,7 +27,7 @@ export function openDisks(dirs: DataDirs): DataDisks {
   try {
     if (disks.secondary.length > 0) addUsedFolders(disks.primary, disks.secondary);
   } catch (error) {
-    disks.release();
+    disks[Symbol.dispose]();
     throw error;
   }
   return disks;
@@ -62,25 +62,21 @@ function markDisk(folder: string, identity: DnodeIdentity): void {
 }
 
 function lockAll(dirs: DataDirs, prepare?: (folder: string) => void): DataDisks {
-  const locks = [lockDataDir(dirs.primary)];
-  const release = (): void => {
-    for (const lock of locks) lock.release();
-  };
+  using locks = new DisposableStack();
+  locks.use(lockDataDir(dirs.primary));
   const secondary: string[] = [];
   const failures = [...dirs.failures];
   for (const folder of dirs.secondary) {
     try {
       makeFolder(folder);
-      locks.push(lockDataDir(folder));
+      locks.use(lockDataDir(folder));
       prepare?.(folder);
       secondary.push(folder);
     } catch (error) {
-      if (error instanceof LockedError) {
-        release();
-        throw error;
-      }
+      if (error instanceof LockedError) throw error;
       failures.push(unusable(folder, reasonOf(error)));
     }
   }
-  return { primary: dirs.primary, secondary, failures, release };
+  const held = locks.move();
+  return { primary: dirs.primary, secondary, failures, [Symbol.dispose]: () => held.dispose() };
 }

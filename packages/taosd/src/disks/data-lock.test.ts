@@ -28,14 +28,13 @@ test.each([
   const paths = [process.env['PATH'], folder];
   for (const first of paths) {
     vi.stubEnv('PATH', first);
-    const lock = lockDataDir(folder);
+    using _lock = lockDataDir(folder);
     for (const second of paths) {
       vi.stubEnv('PATH', second);
       expect(() => lockDataDir(folder)).toThrow(
         `another taosd (process ${process.pid}) is using the data folder ${folder}`,
       );
     }
-    lock.release();
   }
   // Other users cannot open the file, so they cannot lock it.
   expect(fs.statSync(file).mode & 0o777).toBe(0o600);
@@ -51,6 +50,6 @@ test('the process id that a killed holder has left does not lock the folder', ()
   fs.writeFileSync(file, `${process.ppid}\n`);
   const lock = lockDataDir(folder);
   expect(fs.readFileSync(file, 'utf8')).toBe(`${process.pid}\n`);
-  lock.release();
+  lock[Symbol.dispose]();
   expect(fs.readFileSync(file, 'utf8')).toBe('');
 });

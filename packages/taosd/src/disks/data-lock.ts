@@ -14,16 +14,11 @@ const OWNER_ONLY = 0o600;
 /** Another process holds the lock. */
 export class LockedError extends StartupError {}
 
-/** An acquired lock on a data folder. */
-export interface DataLock {
-  release(): void;
-}
-
 /**
  * Locks an existing data folder. Throws a LockedError that names the holder, or a StartupError if
  * locks do not work.
  */
-export function lockDataDir(dataDir: string): DataLock {
+export function lockDataDir(dataDir: string): Disposable {
   const file = path.join(dataDir, 'dnode', '.lock');
   fs.mkdirSync(path.dirname(file), { recursive: true });
   const lock = fs.openSync(file, 'a', OWNER_ONLY);
@@ -37,7 +32,7 @@ export function lockDataDir(dataDir: string): DataLock {
     throw error;
   }
   return {
-    release: () => {
+    [Symbol.dispose]: () => {
       try {
         fs.ftruncateSync(lock);
       } catch (error) {

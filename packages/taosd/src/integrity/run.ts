@@ -32,13 +32,9 @@ export async function runIntegrity(
   dirs: DataDirs,
   terminal: Terminal,
 ): Promise<number> {
-  const disks = lockDisks(dirs);
-  try {
-    for (const failure of disks.failures) terminal.printError(`taosd: ${failure}`);
-    return kind === 'check' ? check(disks, terminal) : repair(disks, terminal);
-  } finally {
-    disks.release();
-  }
+  using disks = lockDisks(dirs);
+  for (const failure of disks.failures) terminal.printError(`taosd: ${failure}`);
+  return kind === 'check' ? check(disks, terminal) : repair(disks, terminal);
 }
 
 function check(dirs: DataDirs, { print }: Terminal): number {

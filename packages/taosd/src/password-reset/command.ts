@@ -15,20 +15,16 @@ export async function runPasswordReset(
   print: (line: string) => void,
 ): Promise<number> {
   requireOwnDnode(dataDir);
-  const lock = lockDataDir(dataDir);
-  try {
-    const password = await readNewPassword();
-    const problem = passwordProblem(password);
-    if (problem !== undefined) throw new StartupError(`${problem}; nothing was changed`);
-    const file = writeResetRequest(nodeFileSystem, dataDir, await hashPassword(password));
-    print(
-      "Start taosd. It sets the new password and drops root's tokens as soon as it reaches the mnode master.",
-    );
-    print(`To cancel before that, delete ${file}.`);
-    return 0;
-  } finally {
-    lock.release();
-  }
+  using _lock = lockDataDir(dataDir);
+  const password = await readNewPassword();
+  const problem = passwordProblem(password);
+  if (problem !== undefined) throw new StartupError(`${problem}; nothing was changed`);
+  const file = writeResetRequest(nodeFileSystem, dataDir, await hashPassword(password));
+  print(
+    "Start taosd. It sets the new password and drops root's tokens as soon as it reaches the mnode master.",
+  );
+  print(`To cancel before that, delete ${file}.`);
+  return 0;
 }
 
 function requireOwnDnode(dataDir: string): void {

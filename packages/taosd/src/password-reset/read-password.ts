@@ -12,7 +12,7 @@ import { StartupError } from '@tdnode/server';
 export async function readNewPassword(): Promise<string> {
   const terminal = process.stdin.isTTY;
   // A terminal interface without an output switches the echo off and prints nothing itself.
-  const input = readline.createInterface({ input: process.stdin, terminal, historySize: 0 });
+  using input = readline.createInterface({ input: process.stdin, terminal, historySize: 0 });
   const lines = input[Symbol.asyncIterator]();
   const ask = async (prompt: string): Promise<string> => {
     if (terminal) process.stderr.write(prompt);
@@ -22,12 +22,8 @@ export async function readNewPassword(): Promise<string> {
       throw new StartupError('no password on standard input; nothing was changed');
     return line.value;
   };
-  try {
-    const password = await ask('New password for root: ');
-    if (terminal && password !== (await ask('Repeat the password: ')))
-      throw new StartupError('the two passwords differ; nothing was changed');
-    return password;
-  } finally {
-    input.close();
-  }
+  const password = await ask('New password for root: ');
+  if (terminal && password !== (await ask('Repeat the password: ')))
+    throw new StartupError('the two passwords differ; nothing was changed');
+  return password;
 }
