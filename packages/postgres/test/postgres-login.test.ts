@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { startCluster, startDnode } from '@tdnode/testcluster';
-import { until, sql, WITH_POSTGRES } from '@tdnode/testkit';
+import { sql, WITH_POSTGRES } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { SSL_REQUEST, logIn, outcome, responseTo } from './logins.ts';
 
