@@ -251,7 +251,6 @@ export {
 export { DEFAULT_PASSWORD, ROOT_USER } from './types/root-account.ts';
 export {
   DB_OPTIONS,
-  INTERNAL_DB_FIELDS,
   KEEP_MAX,
   defaultDbOptions,
   findDbOption,

@@ -17,8 +17,8 @@ const STORED = {
   41: '3a4c817d403d0dcd',
 };
 const SENT = {
-  40: 'c0eb9bc366f347d9', // released in 0.7.0
-  41: '9529a228265b12a0',
+  40: '1dec3c75c4a8263f', // released in 0.7.0
+  41: '37c91d42e3dece42',
 };
 
 function fingerprintOf(lines: readonly string[]): string {

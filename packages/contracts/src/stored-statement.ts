@@ -17,7 +17,7 @@ export interface StoredStatement {
   readonly created: number;
 }
 
-/** The most bytes of a stored text. Release 0.2.0 passes no longer one between dnodes. */
+/** The most bytes of a stored text. */
 export const STORED_SQL_BYTES = 16_384;
 
 /** Throws if the text is too long to store. */

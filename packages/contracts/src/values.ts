@@ -107,17 +107,6 @@ export const sqlDialect: Shape<SqlDialect> = {
   },
 };
 
-/**
- * The dialect of a statement for the mnode. A dialect that an older mnode does not know is sent as
- * 3, and the coordinator then rewrites or refuses stored statements.
- */
-export const sessionDialect: Shape<SqlDialect> = {
-  ...sqlDialect,
-  levelOf: () => 0,
-  write: (writer, dialect, level) =>
-    dialectByte.write(writer, sqlDialect.levelOf(dialect) > level ? 3 : dialect, level),
-};
-
 /** TDengine's type number. */
 export const sqlType = checkedByte<SqlType>('data type', isSqlType);
 

@@ -28,14 +28,6 @@ export type DbOptionSyntax =
   | 'size'
   | 'precision';
 
-/** The names in `Level` of the feature levels that options need. */
-type Feature =
-  | 'vgroupsOption'
-  | 'tableExpiry'
-  | 'duplicateRules'
-  | 'retentionCutoff'
-  | 'sizeLimits';
-
 /** One row of the table. */
 export interface DbOption {
   readonly name: string;
@@ -44,15 +36,15 @@ export interface DbOption {
    * The option's field in `DbOptions`. An option without one is either stored in an mnode record of
    * its own, or ignored.
    */
-  readonly field?: Exclude<keyof DbOptions, keyof typeof INTERNAL_DB_FIELDS>;
+  readonly field?: Exclude<keyof DbOptions, InternalField>;
   /** Inclusive. */
   readonly range?: readonly [number, number];
   /** It applies unless taos.cfg has a parameter with the name of `field`. */
   readonly default: number | string;
   /** TDengine 2.1 refuses to alter some that TDengine 3 can. */
   readonly isAlterable: boolean | 'in dialect 3';
-  /** The feature level from which a cluster can store it; omitted if all can. */
-  readonly feature?: Feature;
+  /** The feature level from which a cluster can store it; omitted if every running cluster can. */
+  readonly level?: number;
   /**
    * When `show create database` prints the option. TDengine 2.1 prints only a few. An option that
    * 2.1 lacks counts as unset while it is 0, and is then neither stored nor printed.
@@ -77,12 +69,8 @@ export interface DbOption {
   readonly doc: { readonly meaning: string; readonly default?: string; readonly range?: string };
 }
 
-/** The fields of `DbOptions` that no statement names, each with the feature level that it needs. */
-export const INTERNAL_DB_FIELDS = {
-  alteredUpdate: 'duplicateRules',
-  tracksRemovals: 'retentionCutoff',
-  sizeShare: 'sizeLimits',
-} as const satisfies Partial<Record<keyof DbOptions, Feature>>;
+/** The fields of `DbOptions` that no statement names. */
+type InternalField = 'alteredUpdate' | 'tracksRemovals' | 'sizeShare';
 
 /** In the order of `show databases`. */
 const table = [
@@ -294,7 +282,6 @@ const table = [
     range: [0, 1024],
     default: 0,
     isAlterable: true,
-    feature: 'vgroupsOption',
     printed: 'if set',
     doc: {
       meaning:
@@ -307,7 +294,6 @@ const table = [
     field: 'maxSize',
     default: 0,
     isAlterable: true,
-    feature: 'sizeLimits',
     printed: 'if set',
     doc: {
       range: '0, or a size such as `20GB`',
@@ -340,7 +326,6 @@ const table = [
     range: [0, 1],
     default: 0,
     isAlterable: true,
-    feature: 'tableExpiry',
     printed: 'if set',
     expected: '0 or 1; keep sets the number of days',
     doc: {

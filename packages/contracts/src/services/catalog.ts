@@ -46,7 +46,6 @@ import {
   privilege,
   resultColumns,
   schema,
-  sessionDialect,
   soughtName,
   sqlDialect,
   tagValue,
@@ -68,7 +67,7 @@ const session = struct({
   /** An IANA name or a POSIX form, for literals and printed times. */
   timezone: text(256),
   /** The dialect that the statement was written for. */
-  dialect: sessionDialect,
+  dialect: sqlDialect,
   /** The statement extends a schema for a schemaless write, for which the right `insert` suffices. */
   isSchemaless: since(38, bool),
   /** The server has made the statement for a write or a pipe, so `schema_lock` applies. */

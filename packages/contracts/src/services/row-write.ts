@@ -28,12 +28,12 @@ import { batchOf, name, precision, tagList, tagValues } from '../values.ts';
  * statement.
  */
 export const ROW_WRITE_PATH = '/rpc/sql/write';
-/** The same with the rule `overwrite`. Releases before 0.4.0 do not serve it. */
+/** The same with the rule `overwrite`. */
 export const ROW_OVERWRITE_PATH = '/rpc/sql/overwrite';
-/** Takes `rowImport` and returns `rowsImported`. Releases before 0.5.0 do not serve it. */
+/** Takes `rowImport` and returns `rowsImported`. */
 export const ROW_IMPORT_PATH = '/rpc/sql/import';
 
-/** The request header for `RowWrite.isChildrenOnly`. Releases before 0.4.0 ignore it. */
+/** The request header for `RowWrite.isChildrenOnly`. */
 export const CHILDREN_ONLY_HEADER = 'x-taos-children-only';
 
 /** The request header for `RowWrite.refusesExpired`. Releases before 0.8.0 ignore it. */
@@ -41,7 +41,7 @@ export const REFUSES_EXPIRED_HEADER = 'x-taos-refuses-expired';
 
 /**
  * In a request, it asks for `RowWrite.listsRefused`. In a response, it says that the body is
- * `rowsWrittenWithList`. Releases before 0.5.0 ignore it.
+ * `rowsWrittenWithList`.
  */
 export const REFUSED_ROWS_HEADER = 'x-taos-refused-rows';
 
@@ -130,7 +130,7 @@ export interface RowWrite<Tag = TagValue>
   readonly isImport?: boolean;
   /** For a pipe, the id of the database that the rows come from. The write ends once they are final. */
   readonly copiedFrom?: number;
-  /** Default: `insert`. For any other, the caller must have checked level 37. */
+  /** Default: `insert`. */
   readonly mode?: SubmitMode;
 }
 

@@ -26,7 +26,7 @@ import { endPoint, name, precision, resultColumns, dialectByte } from '../values
 
 /** HTTP path that takes `sqlRequest`, and streams `sqlHead` and batches. */
 export const SQL_PATH = '/rpc/sql';
-/** The same for `boundSqlRequest`. Releases before 0.5.0 do not serve it. */
+/** The same for `boundSqlRequest`. */
 export const SQL_BOUND_PATH = '/rpc/sql/bound';
 /** HTTP path that takes `sqlHello`, and returns `sqlWelcome`. */
 export const SQL_HELLO_PATH = '/rpc/sql/hello';

@@ -122,10 +122,7 @@ export const streamsReport = struct({
   runs: list(run, MAX_STREAMS),
 });
 
-/**
- * A checksum of a dnode's queries, so that the mnode sends them only when they have changed. Release
- * 0.2.0 leaves out the owner, so between it and a later one they are sent with every status.
- */
+/** A checksum of a dnode's queries, so that the mnode sends them only when they have changed. */
 export function streamsHash(streams: readonly StreamDefinition[]): number {
   return crc32(streams.map(hashedText).join(';'));
 }

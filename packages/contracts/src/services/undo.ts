@@ -254,7 +254,7 @@ export type UndoPosition = TypeOf<typeof undoPosition>;
 /** The columns of some earlier rows, timestamp first. */
 export const undoColumns = list(struct({ colId: u16, type: sqlType }));
 
-/** The response to `vnode.undoRows`. */
+/** The response to `vnode.replicaUndoRows`. */
 export const undoPage = union({
   /** Earlier rows of tables with one schema. */
   rows: variant(0, {

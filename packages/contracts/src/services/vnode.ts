@@ -127,7 +127,7 @@ const fragmentValues = struct({ uid: f64, filter: maybe(condition), from: f64, t
 /** All that differs between the fragments of one cached plan. */
 export type FragmentValues = TypeOf<typeof fragmentValues>;
 
-/** Requests of `vnode.query` that have the same fragment. Exists since level 39. */
+/** Requests of `vnode.query` that have the same fragment. */
 export const sharedQuery = struct({
   /** An encoded `runnableFragment`. */
   fragment: blob(MAX_LARGE_BYTES),
@@ -286,14 +286,6 @@ export const vnodeCalls = service('vnode', {
     response: list(f64),
     isIdempotent: true,
   }),
-  /** Reads the rows that the statement `undoId` has deleted or updated, a page at a time. */
-  undoRows: call({
-    since: 38,
-    request: struct({ vgId, undoId: f64, position: maybe(undoPosition) }),
-    response: undoPage,
-    isIdempotent: true,
-    maxBytes: MAX_LARGE_BYTES,
-  }),
   /** The replicas that may serve an undo, the leader first, and the version that they need for it. */
   undoSources: call({
     since: 39,
@@ -301,7 +293,7 @@ export const vnodeCalls = service('vnode', {
     response: struct({ version: count, dnodeIds: list(count) }),
     isIdempotent: true,
   }),
-  /** Like `undoRows`, from one of those replicas. */
+  /** Reads the rows that the statement `undoId` has deleted or updated from one of those, a page at a time. */
   replicaUndoRows: call({
     since: 39,
     request: struct({ ...replicaAt, undoId: f64, position: maybe(undoPosition) }),

@@ -75,8 +75,7 @@ export async function executeLongStatement(
           ? await vgroupsById(statement.vgIds, mnode, session)
           : await vgroupsOfDatabase(statement.name, mnode);
       const compacts = statement.kind !== 'flushDatabase';
-      // For compatibility with released versions, `compact vnodes` succeeds while a follower is
-      // down.
+      // `compact vnodes` succeeds while a follower is down.
       const skipsOffline = statement.kind === 'compactVnodes';
       await flushReplicas(vgroups, {
         mnode,

@@ -1,5 +1,5 @@
 import { ErrorCode, TaosError, nextTime, systemClock } from '@tdnode/common';
-import { BUILD_LEVEL, decodeChanges } from '@tdnode/contracts';
+import { decodeChanges } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { TableAccess } from './table-access.ts';
 
@@ -27,7 +27,6 @@ async function open({ errors = {}, moved = tableIn(4, 10), privilege = 'super' }
     mnode,
     vnodes: { write },
     clock: systemClock,
-    featureLevel: () => BUILD_LEVEL,
   };
   const audit = { record: (text: string) => audited.push(text) };
   const access = await TableAccess.open('d', { user: 'u', clientAddress: 'h' }, environment, audit);

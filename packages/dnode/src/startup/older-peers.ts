@@ -1,5 +1,5 @@
 import { ErrorCode, TaosError, silentLogger } from '@tdnode/common';
-import { OLDEST_LEVEL, WAYS_TO_UPGRADE, levelOfVersion } from '@tdnode/contracts';
+import { BUILD_LEVEL, OLDEST_LEVEL, WAYS_TO_UPGRADE, levelOfVersion } from '@tdnode/contracts';
 import { FeatureLevel } from '../state/feature-level.ts';
 import type { IdentityFiles } from '../state/identity.ts';
 import type { StartContext } from './start-context.ts';
@@ -24,7 +24,7 @@ export async function refuseRollingFromOldLevel(
   const older = greetings
     .filter((greeting) => greeting !== undefined)
     .filter(({ clusterId }) => clusterId === identity.clusterId)
-    .filter(({ version }) => levelOfVersion(version) < OLDEST_LEVEL)
+    .filter(({ version }) => levelOfVersion(version) < BUILD_LEVEL)
     .map(({ endPoint }) => endPoint);
   if (older.length === 0) return;
   throw new TaosError(ErrorCode.RPC_INVALID_VERSION, undefined, {

@@ -1,5 +1,4 @@
 import { DB_OPTIONS, type DbOptions } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
 
 /**
  * Returns a backup's database options without those that a cluster cannot store at its feature
@@ -11,13 +10,11 @@ export function storableOptions(
 ): { readonly options: DbOptions; readonly remarks: readonly string[] } {
   const options = { ...backedUp };
   const remarks: string[] = [];
-  for (const { name, field, feature } of DB_OPTIONS) {
-    if (field === undefined || feature === undefined || level >= Level[feature]) continue;
+  for (const { name, field, level: needed = 0 } of DB_OPTIONS) {
+    if (field === undefined || level >= needed) continue;
     if (options[field] === undefined) continue;
     Reflect.deleteProperty(options, field);
-    remarks.push(
-      `the option ${name} is left out, because it needs feature level ${Level[feature]}`,
-    );
+    remarks.push(`the option ${name} is left out, because it needs feature level ${needed}`);
   }
   return { options, remarks };
 }

@@ -1,8 +1,8 @@
 import type { SdbRecord } from '@tdnode/contracts';
 import { hasCutPivotNames, withCurrentPivotNames, type StoredCatalog } from '@tdnode/query';
 import type { StoredText } from '@tdnode/sql';
-import { tableMeta } from '../catalog/tables.ts';
 import type { SdbState } from '../sdb/state.ts';
+import { objectNamed } from '../sdb/table-grants.ts';
 import { unlessInvalid } from './unless-invalid.ts';
 
 /** Rewrites the statements that name a pivot's column as release 0.6.0 did. Only views and alert rules can. */
@@ -32,7 +32,9 @@ function catalogOf(dbs: SdbState['dbs']): StoredCatalog {
     view: (db, name) => dbs.get(db)?.views.get(name),
     columns(db, name) {
       const found = dbs.get(db);
-      const { columns = [], tags = [] } = (found && tableMeta(found, name))?.schema ?? {};
+      const table = found && objectNamed(found, name);
+      if (table === undefined || table.kind === 'view') return [];
+      const { columns, tags } = table.schema.schema;
       return [...columns, ...tags].map((column) => column.name);
     },
   };

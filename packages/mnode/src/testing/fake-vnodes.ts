@@ -241,10 +241,6 @@ export class FakeVnodes implements VnodeService {
     return { kind: 'none' };
   }
 
-  async undoRows(): Promise<{ kind: 'none' }> {
-    return { kind: 'none' };
-  }
-
   async rowRanges(): Promise<never[]> {
     return [];
   }

@@ -375,9 +375,14 @@ export class RpcServer implements CallServer {
   }
 }
 
-/** Registers one path for each feature level at which the call's request has a distinct layout. */
+/**
+ * Registers one path for each layout of the call's request. Those that ended below `OLDEST_LEVEL`
+ * stay only for the calls with which a dnode joins, since it does not know the cluster's level yet.
+ */
 function addRoutes<R extends Route>(routes: Map<string, R>, route: Omit<R, 'level'>): void {
-  for (const level of requestLevels(route.call))
+  const levels = requestLevels(route.call);
+  const oldest = route.call.cluster === 'same' ? newestUpTo(levels, OLDEST_LEVEL) : 0;
+  for (const level of levels.filter((one) => one >= oldest))
     routes.set(pathOf(route.call, level), { ...route, level } as R);
 }
 

@@ -347,8 +347,6 @@ function stepOf(values: Float64Array, rows: number): number {
   while (same < rows && Object.is(values[same], first)) same++;
   if (same === rows) return 0;
   const step = values[1]! - first;
-  // Row 0 must fit the formula too. Releases up to 0.4.0 decode it by the formula instead of
-  // copying it, and may get this block from another replica.
   for (let i = 0; i < rows; i++) if (!Object.is(values[i], first + i * step)) return NaN;
   return step;
 }

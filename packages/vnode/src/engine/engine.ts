@@ -299,10 +299,6 @@ export class Engine {
       flush: (request) => this.#flush(request),
       rowRanges: ({ vgId, uids, tagIds }) =>
         this.#withLease(vgId, (vnode) => rowRanges(vnode, uids, tagIds)),
-      undoRows: (request) =>
-        this.#withLease(request.vgId, (vnode) =>
-          readUndoRows(vnode, this.#services.place.fs, request),
-        ),
       undoSources: ({ vgId }) => this.#withLease(vgId, undoSources),
       replicaUndoRows: async (request) => {
         await this.#untilApplied(request.vgId, request.version);
