@@ -54,6 +54,8 @@ export interface Fixture {
   /** For `statements`: the answers in the dropped databases, and for 0.6.0 in the undropped supertable. */
   readonly droppedAnswers: Fixture['answers'];
   readonly undropAnswers: Fixture['answers'];
+  /** The last version of the vnode with that supertable. */
+  readonly undropVersion: number;
 }
 
 /** Unpacks a fixture for the running test. */

@@ -527,7 +527,13 @@ async function leaveOldRecords(dnode) {
     await dnode.rows(statement, '?dialect=3');
   for (let g = 0; g < TAGGED_TABLES; g++)
     await untilRows(dnode, `explain select v from tagged.m where g = ${g}`, 'tags choose 1 of 4');
-  return record(dnode, UNDROP_QUERIES);
+  await sleep(3000); // The vnode's version arrives with a status report.
+  const { head, data } = JSON.parse(await dnode.send('show cluster vnodes'));
+  const vnode = data.find((row) => row[head.indexOf('db')] === 'fleet');
+  return {
+    undropAnswers: await record(dnode, UNDROP_QUERIES),
+    undropVersion: vnode[head.indexOf('version')],
+  };
 }
 
 /** The rounds are stored as in `generateFeatures`. */
@@ -550,13 +556,13 @@ async function generateStatements(name, root, [dnode]) {
   }
   await dnode.rows('backup cluster');
   dumpAll(root, dnode);
-  const undropAnswers = release === '23370ccc' ? await leaveOldRecords(dnode) : undefined;
+  const ofRecords = release === '23370ccc' ? await leaveOldRecords(dnode) : {};
   await dnode.stop(SCENARIOS[name].signal);
   const expected = {
     ports: [dnode.port],
     answers,
     droppedAnswers,
-    undropAnswers,
+    ...ofRecords,
     time: Date.now(),
   };
   archive(name, root, [dnode.name, 'backups', 'dump'], expected);

@@ -127,6 +127,9 @@ function mnodeFilesWith({ folder }: Fixture, text: string): string[] {
     .map((file) => path.relative(mnode, file));
 }
 
+/** Those of the election, the three statements, and the creation of the inserted row's table. */
+const NEW_VERSIONS = 5;
+
 describe('the records of release 0.6.0', () => {
   test('a large undrop under a new name is replayed with the numbers that its vnode has applied', async () => {
     const fixture = unpack(RELEASE_0_6, 'statements');
@@ -144,6 +147,11 @@ describe('the records of release 0.6.0', () => {
       ['renamed', 2],
       [`returned_t${RENAMED_CHILDREN - 1}`, RENAMED_CHILDREN - 1],
     ]);
+
+    // With other numbers, the vnode would have got old changes again, which adds versions.
+    const page = await fetch(`${dnode.rest}/metrics`).then((response) => response.text());
+    const version = Number(/^tdnode_vnode_version\{.*db="fleet"\} (\d+)$/mu.exec(page)?.[1]);
+    expect(version - fixture.undropVersion).toBeLessThanOrEqual(NEW_VERSIONS);
   });
 
   test('its tag sets are built again, and then choose the vgroup', async () => {
