@@ -59,6 +59,7 @@ export function describeSent(level: number): string[] {
   return [...lines, ...describeShapes(sentShapes, level)].sort();
 }
 
+/** The line for one call. */
 export function describeCall(call: AnyCall, level: number): string {
   const response = isStream(call)
     ? `stream(${call.frames.map((frame) => frame.describe(level)).join()})`

@@ -9,8 +9,14 @@ import {
   type FileSystem,
   type Random,
 } from '@tdnode/common';
-import { CrashError, FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
-import { expect, test, vi } from 'vitest';
+import {
+  CrashError,
+  FaultyFileSystem,
+  ManualClock,
+  MemoryFileSystem,
+  until,
+} from '@tdnode/testkit';
+import { expect, test } from 'vitest';
 import { FakeVnodes } from './testing/fake-vnodes.ts';
 import { responseOf, ensureChildren, openHarness, rootSession } from './testing/harness.ts';
 import { expectAgreement, visible } from './testing/visible.ts';
@@ -131,7 +137,7 @@ test('a power cut at any file operation loses nothing that was acknowledged, and
         if (mnode.replicasOf(vgId) === undefined) vnodes.vnodes.delete(vgId);
     // A vgroup that an interrupted drop has left hidden is removed in the background.
     await mnode.tick();
-    await vi.waitFor(() => expectAgreement(mnode, vnodes), { interval: 1 });
+    await until(() => expectAgreement(mnode, vnodes));
     await mnode.close();
   }
 });

@@ -1,5 +1,4 @@
-import { encode } from '@tdnode/codec';
-import { BUILD_LEVEL, vnodeCalls, type QueryRequest, type RowsFragment } from '@tdnode/contracts';
+import { BUILD_LEVEL, type QueryRequest, type RowsFragment } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { decodeRequests, encodeRequests } from './query-requests.ts';
 

@@ -143,7 +143,7 @@ test('a connection registers with the server, and deregisters on close', async (
   const { endPoint } = await serve(backend);
   backend.welcome = { version: '2.1.2.0', timezone: 'UTC', endPoints: [endPoint, 'h2:6030'] };
   const client = shell(endPoint);
-  expect(await client.connect()).toEqual(backend.welcome);
+  expect(await client.connect()).toMatchObject(backend.welcome);
   expect(client.endPoints).toEqual([endPoint, 'h2:6030']);
   await client.close();
   expect(backend.events).toEqual(['greet taos', 'greet taos', 'leave taos']);

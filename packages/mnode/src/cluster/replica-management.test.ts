@@ -273,10 +273,9 @@ test('a dnode whose reports are refused, or that has the only copy of a vgroup, 
   await harness.run(3);
   const report = harness.cluster.reportOf(second);
   second.isUp = false;
-  const parameters = { ...report.parameters, timezone: 'elsewhere' };
   for (let seconds = 0; seconds < 40; seconds++) {
     await harness.run(1);
-    await harness.mnode.onStatus({ ...report, parameters }).catch(() => undefined);
+    await harness.mnode.onStatus({ ...report, version: '2.0.20.0' }).catch(() => undefined);
   }
   const members = async (): Promise<unknown[]> =>
     (await harness.sql('show dnodes')).map(

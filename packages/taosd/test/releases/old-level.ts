@@ -50,7 +50,7 @@ export async function rollFromOldLevel(old: string, oldLevel: number): Promise<v
   await insert(first);
   await until(async () =>
     expect(
-      (await sql(first, 'show mnodes')).filter((row) => /master|slave/u.test(`${row}`)),
+      (await sql(first, 'show mnodes')).filter((row) => /master|slave/u.test(row.join())),
     ).toHaveLength(3),
   );
 

@@ -58,14 +58,20 @@ test('packages/README.md has a line for each package', () => {
   expect(listed.sort()).toEqual(Object.keys(LAYERS).sort());
 });
 
+const OTHER_ENTRIES = [
+  // The simulation must start before the index loads any package.
+  '@tdnode/testkit/simulation',
+  // Only tests write this format, so the index would put it into the server for nothing.
+  '@tdnode/mnode/encode-checkpoint',
+];
+
 test('imports between packages go to a lower layer, through its index', () => {
   const wrong: string[] = [];
   for (const file of sources) {
     for (const name of file.imports) {
       const target = /^@tdnode\/([^/]+)(\/.*)?$/.exec(name);
       if (target === null) continue;
-      // The simulation must start before the index loads any package.
-      const isEntry = target[2] === undefined || name === '@tdnode/testkit/simulation';
+      const isEntry = target[2] === undefined || OTHER_ENTRIES.includes(name);
       if (!isEntry) wrong.push(`${file.path}: ${name} bypasses the index`);
       const isDown = LAYERS[target[1]!]! < LAYERS[file.package]!;
       const isTestTool = target[1] === 'testkit' || target[1] === 'testcluster';
