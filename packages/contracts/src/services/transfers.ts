@@ -33,7 +33,10 @@ export const transferDefinition = struct({
 });
 export type TransferDefinition = TypeOf<typeof transferDefinition>;
 
-/** The state of a source, also of one that is stored without it. `clusterId` is the cluster that has stored it. */
+/**
+ * The state of a source. Release 0.3.0 stored none, and a backup or a leader of 0.7.0 may still give
+ * such a source unmigrated. `clusterId` is the cluster that has stored it.
+ */
 export function sourceStateOf(
   { source, uid, created }: TransferState,
   clusterId: string,

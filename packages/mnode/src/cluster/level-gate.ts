@@ -55,7 +55,8 @@ export class LevelGate {
     const migration = (this.#migration ??= this.#migrateTo(OLDEST_LEVEL));
     try {
       await migration;
-      this.#isMigrated = this.#migration === migration;
+      // Otherwise another term has begun meanwhile.
+      if (this.#migration === migration) this.#isMigrated = true;
     } catch (error) {
       if (this.#migration === migration) this.#migration = undefined;
       throw error;
