@@ -39,7 +39,8 @@ const MAX_DAYS = 1_000_000;
 
 /**
  * Whether a constant that is added to or subtracted from a date counts ticks instead of days, as in
- * `current_date - 86400000`. Earlier releases read every such number as ticks.
+ * `current_date - 86400000`. Stored statements need this rule: they may have been written when every
+ * such number counted ticks, and only a bound statement shows which of its values are dates.
  */
 export function isTickCount(constant: number | undefined): boolean {
   return constant !== undefined && Math.abs(constant) > MAX_DAYS;
