@@ -12,16 +12,16 @@ let databases = 0;
 
 /** Runs `event` before the first digest that a new connection asks for. */
 function beforeDigest(event: () => Promise<unknown>): void {
-  const connect: (this: Pipe) => Promise<void> = Reflect.get(Pipe.prototype, 'connect');
+  const readStatus: (this: Pipe) => Promise<void> = Reflect.get(Pipe.prototype, 'readStatus');
   let happened: Promise<unknown> | undefined;
-  const spy = vi.spyOn(Pipe.prototype, 'connect').mockImplementation(function (this: Pipe) {
+  const spy = vi.spyOn(Pipe.prototype, 'readStatus').mockImplementation(function (this: Pipe) {
     const { target } = this;
     const digest: Pipe['target']['digest'] = async (request) => {
       await (happened ??= event());
       return target.digest(request);
     };
     Object.assign(this, { target: { ...target, digest } });
-    return connect.call(this);
+    return readStatus.call(this);
   });
   onTestFinished(() => spy.mockRestore());
 }
