@@ -73,16 +73,20 @@ test('a small disk takes several times its size, with a rollup, a topic and rest
   await run('create tsma hourly on d.s function(sum(v)) interval(1h)');
   await run('create topic rows as select * from d.s');
   const sizes = [];
+  const afterRestarts = [];
   for (let step = 1; step <= (isFull ? 200 : 24); step++) {
     await site.write(10);
-    if (step > 10) sizes.push((await site.size()).bytes / (12 * MIB));
+    const list = step % 11 === 1 ? afterRestarts : sizes;
+    if (step > 10) list.push((await site.size()).bytes / (12 * MIB));
     if (step % 11 !== 0) continue;
     await cluster.first.kill();
     await cluster.first.start();
     await cluster.untilReady(cluster.first);
   }
-  expect(Math.min(...sizes)).toBeGreaterThan(0.85);
+  expect(Math.min(...sizes, ...afterRestarts)).toBeGreaterThan(0.85);
   expect(Math.max(...sizes)).toBeLessThan(1.1);
+  // A restarted rollup holds its rows until it stores its progress. Those 10 s add a tenth.
+  expect(Math.max(...afterRestarts)).toBeLessThan(1.2);
   await site.untilWithinLimit();
   expect(await site.expectCut()).toBeLessThan(site.rows / 2);
   expect(24 * MIB - cluster.first.fs.freeBytes()).toBeLessThan(15 * MIB);
