@@ -109,6 +109,9 @@ test.each(isFull ? ['days 1', 'days 100'] : ['days 1'])(
     await site.cluster.advance(10_000);
     await site.write(isFull ? 200 : 20);
     await site.cluster.dnodes[2].start();
+    // A size counts only the usual amount of WAL, so the last rows may count only once they are flushed.
+    await site.run('flush database d');
+    await site.cluster.advance(3000);
     await site.untilWithinLimit();
     expect(await site.expectCut()).toBeLessThan(site.rows / 3);
     await site.cluster.advanceUntil(1000, () => expectEqualReplicas(site.cluster.first, 'd'));
