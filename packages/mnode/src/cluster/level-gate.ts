@@ -19,7 +19,7 @@ export interface DnodeReports extends Pick<Migrating, 'settings'> {
 /**
  * Runs on the mnode leader, which consults it for each status response. It raises the level to the
  * lowest that any dnode reports, and never lowers it. Older state gets `OLDEST_LEVEL` at once,
- * whoever is offline, because this build cannot serve below that.
+ * even while dnodes are offline, because this build cannot serve below that.
  */
 export class LevelGate {
   readonly #context: Pick<ClusterContext, 'sdb' | 'logger'>;

@@ -1,8 +1,8 @@
 import { TaosError } from '@tdnode/common';
 
 /**
- * Returns undefined if `read` cannot parse a stored text. Such a text is left as it is: whoever uses
- * it gets that error, and it must not keep the leader from serving.
+ * Returns undefined if `read` cannot parse a stored text. Such a text must not keep the leader from
+ * serving, so it is left as it is. A statement that uses it gets the error.
  */
 export function unlessInvalid<T>(read: () => T): T | undefined {
   try {

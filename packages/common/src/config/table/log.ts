@@ -213,7 +213,7 @@ export const logParameters = {
       'server',
       'The highest feature level that this dnode reports. With the level of the last release, an upgraded cluster keeps its old formats and still admits that release. It does not lower a level that the cluster has reached. A value below the range stops the start.',
     ),
-    // Whoever sets it wants a way back, which ignoring the line would take.
+    // A low value is set to keep a way back. Ignoring it would lose that way without notice.
     belowMin:
       'this release needs feature level 40, and cannot keep a way back to a lower one: either upgrade through release 0.7.0 until tdnode_feature_level is 40, or remove this line, stop all dnodes and start this release',
   },
