@@ -7,6 +7,7 @@ export {
   RecordField,
   readRecordHeader,
   recordBytes,
+  verifiedRecordHeader,
 } from './format.ts';
 export type { LogRecord, RecordHeader } from './format.ts';
 export { DamagedRecordError } from './record-run.ts';

@@ -75,7 +75,9 @@ function sendOne(state: CoreState, leading: LeaderState, follower: Follower): bo
   }
   state.draft.messages.push({
     kind: 'append',
-    ...envelope(state, follower.id),
+    from: settings.id,
+    to: follower.id,
+    term: state.term,
     prevVersion: from - 1,
     prevTerm: log.termOf(from - 1),
     lastVersion: to,

@@ -293,7 +293,10 @@ export function refusalOf(state: CoreState, reason: RefusalReason): Refusal {
   return { reason, leader: state.leader };
 }
 
-/** Builds the envelope of an outgoing message. */
+/**
+ * Builds the envelope of an outgoing message. Appends and their acknowledgements list its fields
+ * instead, because V8 builds an object with a spread several times more slowly.
+ */
 export function envelope(
   state: CoreState,
   to: ReplicaId,

@@ -32,15 +32,19 @@ export function isSnapshotFrame(frame: Uint8Array): boolean {
   return (frame[KIND_OFFSET] ?? 0) >= FIRST_SNAPSHOT_KIND;
 }
 
-/** A scratch buffer. Each message is encoded here and then copied at its exact length. */
+/** The scratch buffer in which each message is encoded. */
 const writer = new ByteWriter(256);
 
 /** Encodes a message with its padding, without records. */
 export function encodeFrameHead(vgId: number, message: Message): Uint8Array<ArrayBuffer> {
+  writeFrameHead(vgId, message);
+  return writer.copy();
+}
+
+function writeFrameHead(vgId: number, message: Message): void {
   writer.reset();
   encodeMessage(writer, vgId, message);
   writer.align(8);
-  return writer.copy();
 }
 
 /** Encodes a pledge, to be sent after the start of a frame that was encoded without one. */
@@ -51,15 +55,17 @@ export function encodeFramePledge(pledge: Pledge): Uint8Array<ArrayBuffer> {
 }
 
 /**
- * Returns the parts of a frame, including an append's records. Returns undefined if a record is
- * damaged on disk; the frame then counts as lost, and `WalDamageHandler` deals with the damage.
+ * Returns the parts of a frame, including an append's records. They are valid until the next frame
+ * is encoded. Returns undefined if a record is damaged on disk; the frame then counts as lost, and
+ * `WalDamageHandler` deals with the damage.
  */
 export function frameParts(
   vgId: number,
   message: Message,
   log: Pick<ReplicaLog, 'bytes'>,
 ): readonly Uint8Array[] | undefined {
-  const head = encodeFrameHead(vgId, message);
+  writeFrameHead(vgId, message);
+  const head = writer.view();
   if (message.kind !== 'append' || message.prevVersion === message.lastVersion) return [head];
   try {
     return [head, ...log.bytes(message.prevVersion + 1, message.lastVersion)];

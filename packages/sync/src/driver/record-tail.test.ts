@@ -28,3 +28,15 @@ test('returns every range that it holds, and drops only whole chunks', () => {
       expect(versions).toEqual(Array.from({ length: to - from + 1 }, (_, i) => from + i));
     }
 });
+
+test('a small record counts with the whole buffer that it keeps alive, once', () => {
+  const size = recordBytes(0);
+  const tail = new RecordTail();
+  for (let version = 1; version < 100; version += 2) {
+    const buffer = new Uint8Array(500_000);
+    tail.add(version, [buffer.subarray(0, size)]);
+    tail.add(version + 1, [buffer.subarray(size, 2 * size)]);
+  }
+  expect(tail.slice(95, 100)).toHaveLength(6);
+  expect(tail.slice(92, 100)).toBeUndefined();
+});

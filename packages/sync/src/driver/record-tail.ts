@@ -7,8 +7,10 @@ const TRIMMED_BYTES = (TAIL_BYTES * 7) / 8;
 
 interface Chunk {
   readonly from: number;
-  to: number;
-  bytes: Uint8Array<ArrayBuffer>;
+  readonly to: number;
+  readonly bytes: Uint8Array<ArrayBuffer>;
+  /** The memory that it holds: its whole buffer, unless the next chunk lies in that too. */
+  heldBytes: number;
 }
 
 /**
@@ -27,21 +29,25 @@ export class RecordTail {
     for (const part of parts) {
       const bytes = part as Uint8Array<ArrayBuffer>;
       const count = countRecords(bytes);
-      this.#chunks.push({ from: version, to: version + count - 1, bytes });
+      const heldBytes = bytes.buffer.byteLength;
+      const previous = this.#chunks.at(-1);
+      if (previous?.bytes.buffer === bytes.buffer) previous.heldBytes = 0;
+      else this.#bytes += heldBytes;
+      this.#chunks.push({ from: version, to: version + count - 1, bytes, heldBytes });
       version += count;
-      this.#bytes += bytes.length;
     }
     if (this.#bytes <= TAIL_BYTES) return;
     let drop = 0;
     while (this.#bytes > TRIMMED_BYTES && this.#chunks[drop]!.to < from)
-      this.#bytes -= this.#chunks[drop++]!.bytes.length;
+      this.#bytes -= this.#chunks[drop++]!.heldBytes;
     if (drop > 0) this.#chunks.splice(0, drop);
   }
 
   /** Drops the chunks that end at or before `version`. */
   dropUpTo(version: number): void {
-    for (const { bytes } of this.#chunks.splice(0, this.#indexOf(version + 1)))
-      this.#bytes -= bytes.length;
+    const count = this.#indexOf(version + 1);
+    if (count === 0) return;
+    for (const { heldBytes } of this.#chunks.splice(0, count)) this.#bytes -= heldBytes;
   }
 
   clear(): void {
@@ -65,7 +71,7 @@ export class RecordTail {
     return parts;
   }
 
-  /** The number of chunks that end before `version`. One-row writes leave over 10,000 chunks. */
+  /** The number of chunks that end before `version`. A lagging follower may leave over 10,000. */
   #indexOf(version: number): number {
     let low = 0;
     let high = this.#chunks.length;

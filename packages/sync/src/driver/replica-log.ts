@@ -4,6 +4,7 @@ import {
   RECORD_HEADER_BYTES,
   readRecordHeader,
   recordBytes,
+  verifiedRecordHeader,
   type Log,
   type LogRecord,
 } from '@tdnode/wal';
@@ -113,8 +114,7 @@ export class ReplicaLog implements LogView {
     assert(from === log.lastVersion + 1, 'appended entries must start directly after the log');
     log.beginBatch();
     for (let at = 0; at < records.length;) {
-      const header = readRecordHeader(records, at);
-      assert(typeof header !== 'string', 'a validated frame must have valid record headers');
+      const header = verifiedRecordHeader(records, at);
       if (header.version >= from && header.version <= to) {
         log.term = header.term;
         log.add(records, at, header.length, header.type, header.time);
@@ -153,9 +153,10 @@ export class ReplicaLog implements LogView {
   }
 
   /**
-   * Evicts flushed records from the cache. A follower that still needs them is served from disk.
+   * Evicts the records up to `version` from the cache. A follower that still needs them is served
+   * from disk.
    */
-  flushed(version: number): void {
+  evictUpTo(version: number): void {
     this.#tail.dropUpTo(version);
   }
 

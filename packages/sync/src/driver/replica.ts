@@ -570,7 +570,7 @@ export class Replica {
   trimLog(withdrawnBefore = 0): void {
     const { filesVersion } = this.#services.machine;
     this.#guard(() => this.#durability.reportFlushed());
-    this.#log.flushed(filesVersion);
+    this.#log.evictUpTo(filesVersion);
     const { sizeBytes } = this.#log.log;
     const neededBySnapshots = this.#snapshots.keepLogFrom(sizeBytes);
     const neededByReaders = this.#services.heldFrom?.(sizeBytes) ?? Infinity;
@@ -805,7 +805,17 @@ export class Replica {
       );
     for (const to of output.files ?? []) this.#snapshots.offer(to);
     this.#applier.apply(output.appliable);
+    this.#evictUsedRecords();
     this.#report(output);
+  }
+
+  /**
+   * Releases the cached records that are applied and that every responsive follower has. Buffers
+   * that stayed for longer would reach V8's old generation, and cause full collections.
+   */
+  #evictUsedRecords(): void {
+    if (this.isAlone) return;
+    this.#log.evictUpTo(Math.min(this.applied, this.#core.keepLogFrom - 1));
   }
 
   #truncateAfter(version: number): void {
@@ -891,6 +901,7 @@ export class Replica {
     // Tick first: after a pause, a leader may have to step down instead of acknowledging. `version`
     // excludes any entries that the tick appends.
     if (this.#ticks.isOverdue) this.#tick();
+    if (version <= this.#core.synced) return; // no news, as in each iteration during a sync
     const synced = this.#log.log.syncedVersion;
     this.#step({ kind: 'persisted', version, term: this.#log.termOf(version), synced });
   }

@@ -30,10 +30,12 @@ export function encodeAppendAck(writer: ByteWriter, message: AppendAck): void {
 }
 
 /** Reads the fields that `encodeAppendAck` wrote. */
-export function decodeAppendAck(reader: ByteReader, envelope: Envelope): AppendAck {
+export function decodeAppendAck(reader: ByteReader, { from, to, term }: Envelope): AppendAck {
   return {
     kind: 'appendAck',
-    ...envelope,
+    from,
+    to,
+    term,
     version: reader.f64(),
     syncedVersion: reader.f64(),
     isRefused: reader.u8() === 1,

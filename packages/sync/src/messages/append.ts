@@ -53,10 +53,12 @@ export function encodeAppend(writer: ByteWriter, message: Append): void {
 }
 
 /** Reads the fields that `encodeAppend` wrote. */
-export function decodeAppend(reader: ByteReader, envelope: Envelope): Append {
+export function decodeAppend(reader: ByteReader, { from, to, term }: Envelope): Append {
   return {
     kind: 'append',
-    ...envelope,
+    from,
+    to,
+    term,
     prevVersion: reader.f64(),
     prevTerm: reader.u32(),
     lastVersion: reader.f64(),
