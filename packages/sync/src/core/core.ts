@@ -48,6 +48,7 @@ import {
   onAppendFailed,
   onSnapshotInstalled,
   onHeartbeat,
+  onFinalWanted,
   onFollowerPersisted,
 } from './step-follower.ts';
 import type { Input, Output } from './step-types.ts';
@@ -194,8 +195,7 @@ export class ReplicaCore {
         if (this.#recordPersisted(input)) onFollowerPersisted(state);
         break;
       case 'wantFinal':
-        // Raise the version to sync up to. The next heartbeatAck reports it to the leader.
-        state.wanted = Math.max(state.wanted, input.version);
+        onFinalWanted(state, input.version);
         break;
       case 'appendFailed':
         onAppendFailed(state);

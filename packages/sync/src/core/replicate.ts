@@ -27,8 +27,16 @@ export function sendAppends(state: CoreState, leading: LeaderState, follower: Fo
   }
   while (follower.next <= sendLimit(state, leading) && follower.mayStream(state.settings))
     if (!sendOne(state, leading, follower)) break;
-  // Appends carry `commit` and `final`. If no append is in flight, send their new values in a
-  // heartbeat.
+  const isAwaited = follower.finalSent < state.wanted;
+  if (isAwaited || !state.settings.defersNotices()) sendNotice(state, follower);
+}
+
+/**
+ * Sends new values of `commit` and `final` in a heartbeat, which is then called a notice. Appends
+ * carry them too, so there is none while an append is in flight, whose response may change them.
+ */
+export function sendNotice(state: CoreState, follower: Follower): void {
+  if (follower.progress !== 'stream') return;
   const hasNewMarks = follower.commitSent < state.commit || follower.finalSent < state.final;
   if (follower.inFlightCount === 0 && hasNewMarks) sendHeartbeat(state, follower);
 }

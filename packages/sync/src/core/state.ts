@@ -40,6 +40,7 @@ export interface Settings extends Window {
   readonly appendBytesMax: number;
   readonly uncommittedBytesMax: number;
   readonly hasArbitrator: (() => boolean) | undefined;
+  readonly defersNotices: () => boolean;
 }
 
 /** The `Output` under construction. */
@@ -228,6 +229,7 @@ export function createState(start: CoreStart, options: CoreOptions): CoreState {
       messagesMax: options.inFlightMessagesMax ?? 256,
       uncommittedBytesMax: options.uncommittedBytesMax ?? 256 * MIB,
       hasArbitrator: options.hasArbitrator,
+      defersNotices: options.defersNotices ?? (() => false),
     },
     log: start.log,
     role: start.configs.at(-1)!.config.voters.includes(options.id) ? 'follower' : 'learner',

@@ -14,7 +14,7 @@ import { advanceCommit, commitAlone, isResponsive, writeQuorum } from './commit.
 import type { Follower } from './follower.ts';
 import { sendInSyncRequest, onInSyncReported, reconcileInSync } from './in-sync.ts';
 import { majority } from './quorum.ts';
-import { sendAll, sendAppends, sendHeartbeats, wantFinal } from './replicate.ts';
+import { sendAll, sendAppends, sendHeartbeats, sendNotice, wantFinal } from './replicate.ts';
 import { adoptConfig, becomeLeaderless } from './roles.ts';
 import { currentConfig, isAlone, isOnlyVoter, type CoreState, type LeaderState } from './state.ts';
 import { ARBITRATOR, NO_REPLICA, type ConfigAt, type ReplicaId } from './types.ts';
@@ -182,6 +182,7 @@ export function tickLeader(state: CoreState, leading: LeaderState, elapsedTicks:
     sendInSyncRequest(state, leading);
   }
   reconcile(state, leading);
+  for (const follower of leading.followers.values()) sendNotice(state, follower);
   if (leading.transferTo !== NO_REPLICA) advanceTransfer(state, leading);
 }
 

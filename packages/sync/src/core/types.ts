@@ -146,6 +146,12 @@ export interface CoreOptions {
    */
   readonly hasArbitrator?: () => boolean;
   /**
+   * Whether followers learn of a commit only with the next append or tick, unless one of them asks
+   * with `wantFinal`. It suits a group that syncs every entry, where asking causes no further sync.
+   * Default: they learn at once.
+   */
+  readonly defersNotices?: () => boolean;
+  /**
    * Whether this replica should be the first leader of a new group. If its term is 0 and its log is
    * empty, it then campaigns after two ticks.
    */

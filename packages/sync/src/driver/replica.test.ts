@@ -203,6 +203,43 @@ test('a write is sent before it is synced, and acknowledged once the follower ha
   expect(follower.machine.applied).toEqual([7]);
 });
 
+test.each([
+  ['the next append', (leader: Host) => leader.write(8)],
+  ['the next tick', (leader: Host) => leader.replica.tick()],
+  ['a request', (_: Host, { replica }: Host) => replica.requestNotice(replica.lastVersion + 1)],
+])('where every write is synced, a follower learns of a commit with %s', (_, cause) => {
+  const [leader, follower] = pair();
+  leader.write(7);
+  exchange([leader, follower]);
+  expect(leader.replica.commit).toBe(leader.replica.lastVersion);
+  expect(follower.machine.applied).toEqual([]);
+  cause(leader, follower);
+  exchange([leader, follower]);
+  expect(follower.machine.applied).toEqual([7]);
+});
+
+test('a request that precedes the commit is remembered, and extends no lease', () => {
+  const [leader, follower] = pair();
+  const { leaseMs } = leader.replica;
+  leader.write(7);
+  follower.replica.receive(leader.sent.pop()!.frame);
+  for (let i = 0; i < 2; i++) follower.replica.requestNotice(leader.replica.lastVersion);
+  expect(follower.sent).toHaveLength(1);
+  exchange([leader, follower]);
+  expect(follower.machine.applied).toEqual([7]);
+  expect(leader.replica.leaseMs).toBe(leaseMs);
+});
+
+test.each([{ durability: 'written' }, { quorum: 'majority' }] as const)(
+  'with %o, a follower learns of a commit at once',
+  (options) => {
+    const [leader, follower] = pair(options);
+    leader.write(7);
+    exchange([leader, follower]);
+    expect(follower.machine.applied).toEqual([7]);
+  },
+);
+
 test('a leader whose sync outlasts the election timeout steps down without acknowledging', () => {
   const config = { voters: [1, 2, 3], learners: [], arbitrator: false };
   const hosts = [1, 2, 3].map((id) => new Host(id, { config, quorum: 1 }));

@@ -100,7 +100,7 @@ export class Replica {
 
   private constructor(services: ReplicaServices, wanted: ReplicaOptions) {
     const { state, log } = openLog({ ...services, ...wanted });
-    const options = { ...wanted, id: state.owner };
+    const options = { ...wanted, id: state.owner, defersNotices: () => this.#defersNotices };
     this.#services = services;
     this.#oversized = new OversizedAppends(services.clock);
     this.#options = options;
@@ -264,6 +264,19 @@ export class Replica {
       this.#step({ kind: 'wantFinal', version });
       this.#syncWanted();
     });
+  }
+
+  /**
+   * For a read that waits until this follower has applied `version`: asks the leader to announce
+   * that commit without delay. Only entries in the log are asked for, so repeat it while waiting.
+   */
+  requestNotice(version: number): void {
+    if (this.#defersNotices) this.requestFinal(Math.min(version, this.#log.lastVersion));
+  }
+
+  /** See `CoreOptions.defersNotices`. Metadata is written rarely, and wanted on all replicas soon. */
+  get #defersNotices(): boolean {
+    return this.#options.durability === 'synced' && this.#options.quorum !== 'majority';
   }
 
   /** The highest version applied to the state machine. */

@@ -108,6 +108,7 @@ export class EngineReplication {
   /** The replicas that get the next tick. One that has been closed since is not idle, and is looked up anew. */
   readonly #ticking = new Map<VgId, Replica>();
   #cancelTimer: (() => void) | undefined;
+  #isEndScheduled = false;
   #isClosed = false;
 
   constructor(host: ReplicationHost, dnodeId: number | undefined) {
@@ -290,7 +291,13 @@ export class EngineReplication {
     const vnode = this.#host.find(vgId);
     if (vnode === undefined) return;
     this.#touched.add(vnode);
-    this.#host.scheduler.soon(() => this.endIteration());
+    if (this.#isEndScheduled) return;
+    this.#isEndScheduled = true;
+    this.#host.scheduler.soon(() => {
+      this.#isEndScheduled = false;
+      // An iteration for messages may have come first, and persisted these vnodes.
+      if (this.#touched.size > 0) this.endIteration();
+    });
   }
 
   /**
@@ -402,10 +409,17 @@ export class EngineReplication {
         query.start();
       } else if (readiness === 'soon' && host.clock.monotonic() < deadline) {
         this.#reads.push(read);
+        this.#requestNotice(query, vnode!);
       } else {
         query.refuse(vnode?.redirect() ?? new TaosError(ErrorCode.VND_INVALID_VGROUP_ID));
       }
     }
+  }
+
+  /** A follower would otherwise learn of the commit that a read waits for only at the next tick. */
+  #requestNotice({ atLeast }: PendingRead, vnode: Vnode): void {
+    if (atLeast === undefined || vnode.replica.role === 'master') return;
+    this.#guard(vnode, (replica) => replica.requestNotice(atLeast));
   }
 
   #settleChanges(): void {
