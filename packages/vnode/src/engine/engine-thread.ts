@@ -126,6 +126,7 @@ function run(messages: readonly ToEngine[]): void {
 function writeBytesOf(messages: readonly ToEngine[]): number {
   let bytes = 0;
   for (const message of messages) {
+    if (message.kind === 'frames') for (const { byteLength } of message.runs) bytes += byteLength;
     if (message.kind !== 'work') continue;
     for (const { byteLength } of message.chunks) bytes += byteLength;
     for (const { byteLength } of message.frames ?? []) bytes += byteLength;

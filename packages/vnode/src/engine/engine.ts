@@ -426,6 +426,7 @@ export class Engine {
       }
       if (message.kind === 'frames') {
         for (const run of message.runs) (batch ??= new WriteBatch()).frames.push(run);
+        if (message.spent !== undefined) this.#replication.recycle(message.spent);
         continue;
       }
       hasNonWorkMessages = true;
@@ -534,7 +535,9 @@ export class Engine {
       for (const write of writes) write.error ??= error;
       return;
     }
-    this.#tickOne(this.#slots.get(vgId));
+    const vnode = this.#slots.get(vgId);
+    // One with other replicas was touched, so the end of the iteration ticks it.
+    if (vnode.replica.isAlone) this.#tickOne(vnode);
   }
 
   #tickOne(vnode: Vnode): void {

@@ -3,6 +3,7 @@ import type { VgId } from '@tdnode/common';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { FrameRun, singleRun, visitFrames } from './frame-run.ts';
+import { IncomingFrames } from './incoming-frames.ts';
 import { OutgoingFrames } from './outgoing-frames.ts';
 
 type Frame = readonly [vgId: number, bytes: readonly number[]];
@@ -38,6 +39,17 @@ test('a single-frame run has an exactly sized buffer', () => {
   const run = singleRun(5 as VgId, [Uint8Array.of(1, 2), Uint8Array.of(3)]);
   expect([run.length, run.buffer.byteLength]).toEqual([16, 16]);
   expect(framesOf(run)).toEqual([[5, [1, 2, 3]]]);
+});
+
+test('small incoming frames share exactly sized runs, and all frames keep their order', () => {
+  const incoming = new IncomingFrames();
+  const sizes = [50, 3000, 20_000, 16_000, 16_000, 16_000, 16_000, 16_000, 50];
+  sizes.forEach((size, i) => incoming.add(7 as VgId, new Uint8Array(size).fill(i)));
+  const runs = incoming.take();
+  const firstBytes = runs.map((run) => framesOf(run).map(([, bytes]) => bytes[0]));
+  expect(firstBytes).toEqual([[0, 1], [2], [3, 4, 5, 6], [7, 8]]);
+  expect(runs.map(({ buffer }) => buffer.byteLength)).toEqual(runs.map(({ length }) => length));
+  expect(incoming.isEmpty).toBe(true);
 });
 
 test('live frames form one run per peer, split in order when it grows large', () => {

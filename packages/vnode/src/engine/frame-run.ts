@@ -27,6 +27,11 @@ export class FrameRun {
     return this.#end;
   }
 
+  /** Whether a frame of this length can be added without a larger buffer. */
+  fits(length: number): boolean {
+    return this.#end + frameBytes(length) <= this.#bytes.length;
+  }
+
   /** Appends one frame, the concatenation of `parts`. */
   add(vgId: VgId, parts: readonly Uint8Array[]): void {
     let length = 0;

@@ -1,16 +1,21 @@
 import type { VgId } from '@tdnode/common';
 import { FrameRun, singleRun } from './frame-run.ts';
 
-/** Frames up to this size carry no records that the replica would cache, so they share a buffer. */
-const SMALL_FRAME_BYTES = 128;
-const SHARED_BYTES = 4 * 1024;
+/**
+ * Frames up to this size share a run, because a message between threads costs far more for each
+ * buffer than for each byte. A larger frame gets its own, which saves a copy.
+ */
+const SMALL_FRAME_BYTES = 16 * 1024;
+/** The most bytes of frames in a shared run. A replica that caches one frame holds them all. */
+const SHARED_BYTES = 64 * 1024;
 
 /**
- * Collects the replication frames that other dnodes send to one engine, as runs in their order. A
- * frame with records gets a buffer of its exact size, because the replica caches that.
+ * Collects the replication frames that other dnodes send to one engine, as runs in their order.
+ * Each run has a buffer of its exact size.
  */
 export class IncomingFrames {
-  readonly #sharedBuffer = new ArrayBuffer(SHARED_BYTES);
+  /** Where shared runs are built. A dnode without peers never needs it. */
+  #scratch: ArrayBuffer | undefined;
   #shared: FrameRun | undefined;
   #runs: Uint8Array<ArrayBuffer>[] = [];
 
@@ -20,13 +25,15 @@ export class IncomingFrames {
 
   /** Copies a frame. */
   add(vgId: VgId, bytes: Uint8Array): void {
-    if (bytes.length <= SMALL_FRAME_BYTES) {
-      this.#shared ??= new FrameRun(this.#sharedBuffer);
-      this.#shared.add(vgId, [bytes]);
+    if (bytes.length > SMALL_FRAME_BYTES) {
+      this.#sealShared();
+      this.#runs.push(singleRun(vgId, [bytes]));
       return;
     }
-    this.#sealShared();
-    this.#runs.push(singleRun(vgId, [bytes]));
+    if (this.#shared?.fits(bytes.length) === false) this.#sealShared();
+    this.#scratch ??= new ArrayBuffer(SHARED_BYTES);
+    this.#shared ??= new FrameRun(this.#scratch);
+    this.#shared.add(vgId, [bytes]);
   }
 
   /** Removes and returns the runs, each in its own buffer. */

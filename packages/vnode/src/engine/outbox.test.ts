@@ -11,17 +11,19 @@ const two = 2 as VgId;
 const four = 4 as VgId;
 const payload = Uint8Array.of(1, 2, 3);
 
-function newOutbox(): { readonly outbox: Outbox; readonly sent: Work[] } {
+function newOutbox(): { readonly outbox: Outbox; readonly sent: Work[]; readonly all: ToEngine[] } {
   const sent: Work[] = [];
+  const all: ToEngine[] = [];
   const port: EnginePort = {
     post: (message) => {
+      all.push(message);
       if (message.kind === 'work') sent.push(message);
     },
     listen: () => {},
     onExit: () => {},
     terminate: async () => {},
   };
-  return { outbox: new Outbox(port, 0, 1024), sent };
+  return { outbox: new Outbox(port, 0, 1024), sent, all };
 }
 
 const respond = (outbox: Outbox, { batchId }: Work, versions: number[]): void =>
@@ -40,6 +42,17 @@ test('writes accumulate while the engine is busy, and are sent together when it 
   respond(outbox, sent[1]!, [2, 1]);
   expect(await Promise.all(later)).toEqual([{ version: 2 }, { version: 1 }]);
   expect(outbox.isEmpty).toBe(true);
+});
+
+test('frames without writes await no response, and return the spent buffers', () => {
+  const { outbox, all } = newOutbox();
+  const spent = new ArrayBuffer(8);
+  outbox.recycle(spent);
+  for (let i = 0; i < 2; i++) {
+    outbox.addFrame(two, payload);
+    outbox.sendIfIdle();
+  }
+  expect(all).toMatchObject([{ kind: 'frames', spent: [spent] }, { kind: 'frames' }]);
 });
 
 test('send does not wait for the response to the previous batch', () => {

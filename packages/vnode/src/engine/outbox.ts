@@ -87,8 +87,8 @@ class Staging {
  *
  * A batch is sent within the event loop iteration (see `sendSoon`) or, if the engine is busy, when it
  * responds to the previous one. A busy engine thus gets few large messages; waking a thread costs
- * more than a small write. Chunks and frames with records are sized exactly, because replicas
- * cache their buffers.
+ * more than a small write. Chunks and runs of frames are sized exactly, because replicas cache
+ * their buffers.
  */
 export class Outbox {
   #port: EnginePort;
@@ -201,7 +201,7 @@ export class Outbox {
 
   /** Sends the batch now. */
   send(): void {
-    if (this.isEmpty) return;
+    if (this.#stagings.size === 0) return this.#sendFrames();
     const vgIds = [...this.#stagings.keys()];
     const chunks: ArrayBuffer[] = [];
     const all: PendingWrite[] = [];
@@ -218,11 +218,26 @@ export class Outbox {
     const frames = this.#frames.take();
     const work: Draft<ToEngine, 'work'> = { kind: 'work', batchId, vgIds, chunks };
     const transfer = bytes < MIN_TRANSFER_BYTES ? [] : [...chunks];
-    for (const run of frames) if (run.length >= MIN_TRANSFER_BYTES) transfer.push(run.buffer);
-    for (const buffer of this.#spent) transfer.push(buffer);
+    this.#addTransfers(frames, transfer);
     if (frames.length > 0) work.frames = frames;
     if (this.#spent.length > 0) work.spent = this.#spent.splice(0);
     this.#port.post(work, transfer);
+  }
+
+  /** Sends only the frames. They get no response, which would wake this thread for nothing. */
+  #sendFrames(): void {
+    if (this.#frames.isEmpty) return;
+    const message: Draft<ToEngine, 'frames'> = { kind: 'frames', runs: this.#frames.take() };
+    const transfer: ArrayBuffer[] = [];
+    this.#addTransfers(message.runs, transfer);
+    if (this.#spent.length > 0) message.spent = this.#spent.splice(0);
+    this.#port.post(message, transfer);
+  }
+
+  /** Adds the buffers of the large runs, and the spent ones. */
+  #addTransfers(runs: readonly Uint8Array<ArrayBuffer>[], transfer: ArrayBuffer[]): void {
+    for (const run of runs) if (run.length >= MIN_TRANSFER_BYTES) transfer.push(run.buffer);
+    for (const buffer of this.#spent) transfer.push(buffer);
   }
 
   /** Settles the writes of one batch. The next batch is sent first, to keep the engine busy. */

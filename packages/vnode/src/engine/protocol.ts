@@ -96,8 +96,12 @@ export type ToEngine =
        */
       readonly spent?: readonly ArrayBuffer[];
     }
-  /** Runs of frames that the engine's own connections have received. There is no response. */
-  | { readonly kind: 'frames'; readonly runs: readonly Uint8Array<ArrayBuffer>[] }
+  /** Runs of frames without writes, also from the engine's own connections. There is no response. */
+  | {
+      readonly kind: 'frames';
+      readonly runs: readonly Uint8Array<ArrayBuffer>[];
+      readonly spent?: readonly ArrayBuffer[];
+    }
   | LinkMessage
   | ReadMessage
   | { readonly kind: 'peerLost'; readonly peer: number }
