@@ -180,6 +180,7 @@ export {
   withWrittenEscapes,
 } from './names/like.ts';
 export { InFlightMap } from './in-flight/in-flight-map.ts';
+export { withWritesInFlight, type WritesInFlight } from './in-flight/writes-in-flight.ts';
 export { RecentValues } from './names/recent-values.ts';
 export { HashSet } from './names/hash-set.ts';
 export { NameMap } from './names/name-map.ts';
