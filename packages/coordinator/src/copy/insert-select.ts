@@ -16,11 +16,13 @@ import {
   isPostgresDialect,
   rowBytes,
   withWarnings,
+  withWritesInFlight,
   type Account,
   type Batch,
   type DbOptions,
   type StopSignal,
   type TimeZone,
+  type WritesInFlight,
 } from '@tdnode/common';
 import type { MnodeService, RowSet, Session, TableMeta } from '@tdnode/contracts';
 import { QueryMemory, sliceBatch } from '@tdnode/query';
@@ -40,6 +42,11 @@ import { inserted, type Inserted } from '../write/inserted.ts';
 
 /** A batch's memory overhead per column. */
 const COLUMN_OVERHEAD_BYTES = 128;
+/**
+ * The next write is collected while one is stored. It is not sent meanwhile, since the order of the
+ * writes decides among rows with the same time.
+ */
+const WRITES_IN_FLIGHT = 1;
 
 /** The dependencies of the statement. */
 export interface CopyEnvironment {
@@ -74,11 +81,13 @@ export async function executeInsertSelect(
   const memory = new QueryMemory(select.memoryBudgetBytes, account);
   try {
     const copies = copiesOf(result.batches, writes.maxRows, account);
-    for await (const copy of mustBuffer ? await bufferAll(copies, memory, table) : copies) {
-      writes.add(mapping.rowSetOf(copy.batch), copy.bytes);
-      if (writes.isFull) await writes.send();
-    }
-    await writes.send();
+    await withWritesInFlight(WRITES_IN_FLIGHT, async (inFlight) => {
+      for await (const copy of mustBuffer ? await bufferAll(copies, memory, table) : copies) {
+        writes.add(mapping.rowSetOf(copy.batch), copy.bytes);
+        if (writes.isFull) await writes.send(inFlight);
+      }
+      await writes.send(inFlight);
+    });
     return withWarnings(writes.result, [result.warning, writes.warning]);
   } catch (error) {
     throw afterProgress(
@@ -102,8 +111,8 @@ class PendingWrites {
   readonly #table: TableMeta;
   readonly #session: Session;
   readonly #environment: CopyEnvironment;
-  readonly #names = new Set<string>();
   readonly #times = new RepeatedTimes();
+  #names = new Set<string>();
   #sets: RowSet[] = [];
   #bytes = 0;
   #rows = 0;
@@ -147,14 +156,25 @@ class PendingWrites {
     for (const { name } of set.tables) this.#names.add(name);
   }
 
-  async send(): Promise<void> {
-    if (this.#sets.length === 0) return;
-    if (this.#table.kind === 'stable') await this.#requireChildTables();
+  /** Starts the write of the row sets, and begins to collect the next. */
+  async send(inFlight: WritesInFlight): Promise<void> {
+    const sets = this.#sets;
+    const names = this.#names;
+    if (sets.length === 0) return;
+    this.#sets = [];
+    this.#names = new Set();
+    this.#rows = 0;
+    this.#bytes = 0;
+    await inFlight.start(() => this.#write(sets, names));
+  }
+
+  async #write(sets: readonly RowSet[], names: ReadonlySet<string>): Promise<void> {
+    if (this.#table.kind === 'stable') await this.#requireChildTables(names);
     const { writer, account } = this.#environment;
     const { rule } = this.#statement;
     const written = await writer.write(
       {
-        sets: this.#sets,
+        sets,
         isPartial: false,
         countsDiscarded: true,
         nullErases: this.#session.dialect !== 2,
@@ -166,10 +186,6 @@ class PendingWrites {
     this.warning ??= written.warning;
     this.#acceptedRows += written.rows;
     this.#discardedRows += written.discarded ?? 0;
-    this.#rows = 0;
-    this.#sets = [];
-    this.#bytes = 0;
-    this.#names.clear();
   }
 
   #refuseDifferingRows(set: RowSet): void {
@@ -185,9 +201,9 @@ class PendingWrites {
    * Checks that existing tables belong to the target supertable. The typed write would accept any
    * table of that name.
    */
-  async #requireChildTables(): Promise<void> {
+  async #requireChildTables(names: ReadonlySet<string>): Promise<void> {
     const { db, name, uid } = this.#table;
-    for (const found of await this.#environment.select.mnode.tables(db, [...this.#names]))
+    for (const found of await this.#environment.select.mnode.tables(db, [...names]))
       if (found !== undefined && (found.kind !== 'child' || found.schemaUid !== uid))
         throw invalidOperation(`table ${found.name} exists and is not a child table of ${name}`);
   }
