@@ -94,6 +94,8 @@ export class UndoFakes {
   rollupOffset = (): number => VERSION + 1;
   /** For each write in turn, how its result differs from that of storing all rows. */
   outcomes: Partial<RowsWritten>[] = [];
+  /** What each write waits for before it is stored. */
+  beforeWrite = async (_set: RowSet): Promise<void> => {};
 
   readonly account = new Account();
   readonly writes: (RowSet & { rule: string })[] = [];
@@ -118,6 +120,7 @@ export class UndoFakes {
       featureLevel: () => BUILD_LEVEL,
     };
     const write = async ({ sets: [set], ...options }) => {
+      await this.beforeWrite(set);
       this.writes.push({ ...set, ...options });
       return { rows: set.batch.rows, expired: 0, refusals: [], ...this.outcomes.shift() };
     };

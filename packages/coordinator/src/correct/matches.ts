@@ -41,8 +41,8 @@ export interface MatchQuery {
   readonly check?: (matches: Batch) => Promise<void>;
 }
 
-/** Changes the rows or tables of one batch, and reports each number that it has changed. */
-export type ApplyMatches = (matches: Batch, onChanged: (count: number) => void) => Promise<void>;
+/** Batches with the columns of `MatchColumn`, which stay valid. */
+export type MatchBatches = AsyncIterable<Batch> | Iterable<Batch>;
 
 /** How matches are applied. */
 export interface MatchChange {
@@ -50,7 +50,8 @@ export interface MatchChange {
   readonly done: string;
   /** Called once all matches are read, with their number and vgroups. */
   readonly begin: (total: number, vgIds: ReadonlySet<number>) => Promise<void>;
-  readonly apply: ApplyMatches;
+  /** Changes the rows or tables, and reports each number that it has changed. */
+  readonly apply: (batches: MatchBatches, onChanged: (count: number) => void) => Promise<void>;
 }
 
 /** Reads all matches, applies them, and returns the number that were changed. */
@@ -72,7 +73,7 @@ export async function applyToMatches(
   };
   try {
     await begin(total, vgIds);
-    for await (const matches of store.read()) await apply(matches, onChanged);
+    await apply(store.read(), onChanged);
     return changed;
   } catch (error) {
     throw afterProgress(error, `${changed} of ${total} ${done} before the step that failed`);

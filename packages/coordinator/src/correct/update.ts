@@ -154,7 +154,10 @@ function updateTags(values: NewValues, correction: Correction): Promise<number> 
     {
       done: 'tables were updated',
       begin: async () => query.outliveClient(),
-      apply: (matches, onChanged) => setTags(correction, assigned, matches, onChanged),
+      async apply(batches, onChanged) {
+        for await (const matches of batches)
+          await setTags(correction, assigned, matches, onChanged);
+      },
     },
   );
 }

@@ -1,4 +1,5 @@
 /** Saved rows find their tables and columns as those are now. */
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import {
   A,
@@ -11,7 +12,7 @@ import {
   pageOf,
   rowsOf,
 } from '../../test/undo-fakes.ts';
-import { earlierRows } from './earlier-rows.ts';
+import { forEachEarlierRows, type EarlierRows } from './earlier-rows.ts';
 import { UndoCounts, type UndoRun } from './undo-run.ts';
 
 const [TS, V, W] = COLUMNS;
@@ -45,13 +46,18 @@ test.each([
   'if column v is %s, the values of an update follow their ids',
   async (_, columns, names, before, after) => {
     const page = { ...pageOf(A), batch: batchOf([[9, 1, 2, 10, 20]]) };
+    const pages = [page, { kind: 'end' }];
     const mnode = {
       feed: { tableNames: async () => ['a'] },
       tables: async () => [{ uid: A, schema: { columns } }],
     };
     const select = {
       mnode,
-      vnodes: { undoSources: async () => ({ dnodeIds: [1] }), replicaUndoRows: async () => page },
+      clock: { monotonic: () => 0 },
+      vnodes: {
+        undoSources: async () => ({ dnodeIds: [1] }),
+        replicaUndoRows: async () => pages.shift(),
+      },
     };
     const environment = { select, account: { throwIfAborted: () => {} } };
     const run = {
@@ -60,11 +66,30 @@ test.each([
       database: { vgroups: [{ vgId: 2 }] },
       environment,
     } as UndoRun;
-    const { value: rows } = await earlierRows(run).next();
+    let rows!: EarlierRows;
+    await forEachEarlierRows(run, async (found) => void (rows = found));
     expect(rows.columns.map(({ name }) => name)).toEqual(names);
     expect([...rowsOf(rows.before), ...rowsOf(rows.after)]).toEqual([before, after]);
   },
 );
+
+test.each([
+  ['of another table overtakes', B, [0, 2, 1]],
+  ['with the same table and time follows', A, [0, 1, 2]],
+])('a page %s a slow one', async (_, uid, values) => {
+  const at = (table: number, time: number, v: number) => ({
+    ...pageOf(table),
+    batch: batchOf([[time, v, 0]]),
+  });
+  // The first page is written alone.
+  const pages = [at(A, 1, 0), at(A, 9, 1), at(uid, 9, 2)];
+  const fakes = new UndoFakes({ pages: { 2: pages, 3: [] } });
+  fakes.beforeWrite = async ({ batch }) => {
+    if (rowsOf(batch)[0]![1] === 1) await setImmediate();
+  };
+  expect(await fakes.undo()).toEqual({ kind: 'affected', rows: 3 });
+  expect(fakes.writes.map(({ batch }) => rowsOf(batch)[0]![1])).toEqual(values);
+});
 
 test('a cancelled undo reads no further', async () => {
   const fakes = new UndoFakes();

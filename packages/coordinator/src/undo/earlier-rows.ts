@@ -9,6 +9,8 @@ import {
 } from '@tdnode/common';
 import type { TableMeta, UndoRows } from '@tdnode/contracts';
 import { takeBatch } from '@tdnode/query';
+import { STEPS_IN_FLIGHT, overlapSteps } from '../correct/overlap-steps.ts';
+import { RecentPages } from './recent-pages.ts';
 import { undoPages, type Outcome } from './undo-pages.ts';
 import { areStates, currentTables, type UndoRun } from './undo-run.ts';
 
@@ -32,38 +34,63 @@ export interface EarlierRows {
   readonly after: Batch | undefined;
 }
 
-/** Yields the rows of all vgroups, and returns the vgroups that are known to have lost theirs. */
-export async function* earlierRows(run: UndoRun): AsyncGenerator<EarlierRows, number[]> {
+/** Writes the rows of one page, and returns how many of them it has restored. */
+export type RestorePage = (rows: EarlierRows) => Promise<number>;
+
+/**
+ * Calls `use` with the rows of all vgroups, for several pages at once. Pages whose order matters
+ * do not overlap. Returns the vgroups that are known to have lost their rows.
+ */
+export async function forEachEarlierRows(
+  run: UndoRun,
+  use: (rows: EarlierRows) => Promise<void>,
+): Promise<number[]> {
   const { change, database } = run;
   const { effect, vgIds } = change;
   const lost = new Set(effect.kind === 'rows' && effect.isInEachVgroup ? vgIds : []);
   // Ask every vgroup, not only the listed ones: after a split during the change, some of its steps
   // may have gone to a new vgroup.
   for (const { vgId } of [...database.vgroups, ...(database.hidden ?? [])]) {
-    const outcome = yield* rowsOfVgroup(run, vgId);
+    const outcome = await readVgroup(run, vgId, use);
     if (outcome === 'whole') lost.delete(vgId);
     if (outcome === 'lost') lost.add(vgId);
   }
   return [...lost];
 }
 
-async function* rowsOfVgroup(run: UndoRun, vgId: VgId): AsyncGenerator<EarlierRows, Outcome> {
+async function readVgroup(
+  run: UndoRun,
+  vgId: VgId,
+  use: (rows: EarlierRows) => Promise<void>,
+): Promise<Outcome> {
   const { counts, progress } = run;
   const start = counts.copy();
   progress?.beginVgroup(vgId);
+  // The tables are looked up only when the page's turn has come, since they are written by name.
+  const usePage = async (page: UndoRows): Promise<void> => {
+    const rows = await withCurrentTables(run, page, vgId);
+    if (rows !== undefined) await use(rows);
+  };
   const pages = undoPages(run, vgId);
-  let page = await pages.next();
-  for (; page.done !== true; page = await pages.next()) {
-    if (page.value.isFirst) {
-      counts.rewind(start);
-      progress?.beginVgroup(vgId);
+  const outcome = await overlapSteps(run.environment.select.clock, async (writes) => {
+    const recent = new RecentPages(STEPS_IN_FLIGHT);
+    let next = await pages.next();
+    for (; next.done !== true; next = await pages.next()) {
+      const page = next.value;
+      if (page.isFirst) {
+        // The pages of an attempt that has failed must be counted before the counts are reset.
+        await writes.drain();
+        counts.rewind(start);
+        progress?.beginVgroup(vgId);
+      }
+      if (recent.add(page) === 'dependent') await writes.drain();
+      await writes.start(() => usePage(page));
     }
-    const rows = await withCurrentTables(run, page.value, vgId);
-    if (rows !== undefined) yield rows;
-  }
+    return next.value;
+  });
   counts.settle(start);
-  if (page.value === 'whole') progress?.endVgroup(vgId);
-  return page.value;
+  if (outcome === 'whole') progress?.endVgroup(vgId);
+  return outcome;
 }
 
 async function withCurrentTables(

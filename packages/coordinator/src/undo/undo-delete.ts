@@ -8,13 +8,14 @@ const POLL_MS = 200;
 /** How long a rollup may take to read the delete. */
 const ROLLUP_WAIT_MS = 180_000;
 
-/** Throws TaosError. */
-export async function undoDeletedRows(run: UndoRun, rows: EarlierRows): Promise<void> {
+/** Returns the number of restored rows, in which states are not counted. Throws TaosError. */
+export async function undoDeletedRows(run: UndoRun, rows: EarlierRows): Promise<number> {
   assert(rows.after === undefined, 'the undo rows of a delete must have no new values');
   const { schemaUid } = rows.tables[0]!.meta;
   if (!areStates(run, schemaUid)) return restoreRows(run, rows, ownTables(run, rows));
   await awaitRollup(run, schemaUid, rows);
   await writeRows(run, rows, ownTables(run, rows));
+  return 0;
 }
 
 /**

@@ -1,7 +1,7 @@
 /** `undo … into`: the earlier rows go to a new table, and their own tables stay as they are. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { printNewTable, printTableName } from '@tdnode/sql';
-import type { EarlierRows } from './earlier-rows.ts';
+import type { RestorePage } from './earlier-rows.ts';
 import { namedTable, undoFailed, type UndoRun } from './undo-run.ts';
 import { readTags } from './undo-tags.ts';
 import { restoreRows } from './write-rows.ts';
@@ -13,7 +13,7 @@ import { restoreRows } from './write-rows.ts';
 export async function openUndoCopy(
   run: UndoRun,
   target: { readonly db: string; readonly name: string },
-): Promise<(rows: EarlierRows) => Promise<void>> {
+): Promise<RestorePage> {
   const { session, environment } = run;
   const table = namedTable(run);
   const { mnode } = environment.select;
@@ -30,7 +30,7 @@ export async function openUndoCopy(
   const { schemaUid } = created;
   return async (rows) => {
     // The states of rollups belong to the original table.
-    if (rows.tables[0]!.meta.schemaUid !== table.schemaUid) return;
+    if (rows.tables[0]!.meta.schemaUid !== table.schemaUid) return 0;
     if (!isSupertable) {
       const tables = [{ name, rows: rows.before.rows, tags: [] }];
       return restoreRows(run, rows, { db, schemaUid, tables });

@@ -9,19 +9,19 @@ import {
   type Correction,
 } from '../correct/correction.ts';
 import { readMatches } from '../correct/matches.ts';
-import { withSteps } from '../correct/send-steps.ts';
-import { timesOf, type EarlierRows } from './earlier-rows.ts';
+import { sendSteps } from '../correct/send-steps.ts';
+import { timesOf, type EarlierRows, type RestorePage } from './earlier-rows.ts';
 import { EarlierValues } from './earlier-values.ts';
 import { namedTable, type UndoRun } from './undo-run.ts';
 
 /** Returns the function that undoes one page of the update. Both throw TaosError. */
-export async function openUpdateUndo(run: UndoRun): Promise<(rows: EarlierRows) => Promise<void>> {
+export async function openUpdateUndo(run: UndoRun): Promise<RestorePage> {
   const allRows = build.deleteFrom(namedTable(run), build.bool(true));
   const correction = await openCorrection(allRows, run.session, run.environment);
   return (rows) => undoPage(run, correction, rows);
 }
 
-async function undoPage(run: UndoRun, correction: Correction, rows: EarlierRows): Promise<void> {
+async function undoPage(run: UndoRun, correction: Correction, rows: EarlierRows): Promise<number> {
   const { table, planEnvironment } = correction;
   const columns = table.schema.columns.slice(1);
   const earlier = new EarlierValues(rows, columns);
@@ -36,12 +36,11 @@ async function undoPage(run: UndoRun, correction: Correction, rows: EarlierRows)
   for await (const batch of read(conditionFor(correction, rows))) reverted.push(batch);
   let restored = 0;
   const source = { layout: { read: columns, assigned: columns }, mode: 'replace', read } as const;
-  await withSteps(correction, source, async (send) => {
-    for (const batch of reverted) await send(batch, (count) => (restored += count));
-  });
+  await sendSteps(correction, source, reverted, (count) => (restored += count));
   run.counts.restored += restored;
   run.counts.unchanged += earlier.unchangedRows;
   run.counts.rewritten += rows.before.rows - restored;
+  return restored;
 }
 
 /** A condition that all these rows pass, and few others. */

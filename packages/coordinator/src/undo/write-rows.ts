@@ -17,13 +17,14 @@ export function ownTables({ database }: UndoRun, { tables }: EarlierRows): RowTa
   };
 }
 
-/** Writes the rows and counts them. Throws TaosError. */
-export async function restoreRows(run: UndoRun, rows: EarlierRows, to: RowTarget): Promise<void> {
+/** Writes the rows and counts them. Returns the number that were stored. Throws TaosError. */
+export async function restoreRows(run: UndoRun, rows: EarlierRows, to: RowTarget): Promise<number> {
   const { counts } = run;
   const { rows: accepted, expired, discarded = 0 } = await writeRows(run, rows, to);
   counts.restored += accepted - discarded;
   counts.rewritten += discarded;
   counts.expired += expired;
+  return accepted - discarded;
 }
 
 /** Like `restoreRows`, without counting. */
