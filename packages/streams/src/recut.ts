@@ -32,7 +32,7 @@ import { StoredStarts, type Cut, type RowWindow } from './partition-cut.ts';
 import { PartitionRecut, type OpenTest } from './partition-recut.ts';
 import { windowOf, type WindowRange } from './result-batch.ts';
 import type { TableFailures } from './result-child-tables.ts';
-import type { Skipped, StoredRows } from './result-table.ts';
+import type { Skipped, StaleWindows, StoredRows } from './result-table.ts';
 import type { SourceCoverage } from './source-coverage.ts';
 import type { Members } from './source-partitions.ts';
 import type { Retraction } from './stream-feed.ts';
@@ -171,6 +171,8 @@ async function storeNewWindows(work: Recut): Promise<TableFailures> {
 async function retractStaleWindows(work: Recut): Promise<void> {
   const { query, slice, coverage, range, stored, byPartition, sound } = work;
   const lossesOf = await coverage.findLosses(range, slice.signal);
+  const { table } = query.parts;
+  const stale: StaleWindows[] = [];
   for (const [name, partition] of byPartition) {
     const losses = lossesOf(name);
     const isStale = (start: number): boolean =>
@@ -178,8 +180,9 @@ async function retractStaleWindows(work: Recut): Promise<void> {
       partition.hasCovered(start, losses) &&
       !outlastsRows(name, partition.reachOf(start), work);
     stored.isIncomplete = (_name, start) => partition.hasLoss(start, losses);
-    await query.parts.table.clear(name, isStale, stored, false);
+    stale.push(table.takeStale(name, isStale, stored, false));
   }
+  await table.retract(stale, false);
 }
 
 /**

@@ -1,5 +1,6 @@
-import { timeArithmetic } from '@tdnode/common';
+import { timeArithmetic, withWritesInFlight, type WritesInFlight } from '@tdnode/common';
 import type { QueryParts } from './bound-query.ts';
+import { DELETES_IN_FLIGHT } from './job-limits.ts';
 import type { WindowRange } from './result-batch.ts';
 import { windowFrom } from './schedule.ts';
 import type { DeletedRows } from './stream-feed.ts';
@@ -20,17 +21,19 @@ export async function removeStates(
   signal: AbortSignal,
 ): Promise<void> {
   const times = timeArithmetic(planEnvironment.precision);
-  const remove = async (uid: number, range: WindowRange): Promise<void> => {
+  const remove = async (uid: number, range: WindowRange, writes: WritesInFlight): Promise<void> => {
     if (range.from >= range.end) return;
     const starts = { from: range.from, to: times.add(range.end, -1) };
-    if (uid !== source.uid) return table.removeOf(String(uid), starts);
+    if (uid !== source.uid) return writes.start(() => table.removeOf(String(uid), starts));
     // Every vgroup reports a supertable's delete, and one removal is enough.
     if ((await table.firstStored(range, signal)) < range.end) await table.removeAll(starts);
   };
-  for (const range of hidden) await remove(source.uid, range);
-  for (const { uid, from, to } of deletes) {
-    if (from >= wholeFrom || to < 0) continue;
-    const end = to >= wholeFrom ? wholeFrom : windows.first(times.add(to, 1));
-    await remove(uid, { from: windowFrom(windows, Math.max(0, from)), end });
-  }
+  await withWritesInFlight(DELETES_IN_FLIGHT, async (writes) => {
+    for (const range of hidden) await remove(source.uid, range, writes);
+    for (const { uid, from, to } of deletes) {
+      if (from >= wholeFrom || to < 0) continue;
+      const end = to >= wholeFrom ? wholeFrom : windows.first(times.add(to, 1));
+      await remove(uid, { from: windowFrom(windows, Math.max(0, from)), end }, writes);
+    }
+  });
 }
