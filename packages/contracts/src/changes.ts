@@ -21,7 +21,7 @@ import {
   type Shape,
   type TypeOf,
 } from '@tdnode/codec';
-import { ByteReader, ByteWriter } from '@tdnode/common';
+import { ByteReader, ByteWriter, ErrorCode, TaosError } from '@tdnode/common';
 import { Level } from './levels.ts';
 import { newTables } from './new-tables.ts';
 import { columns, schema, tagValue, uids } from './values.ts';
@@ -246,6 +246,16 @@ export function joinChanges(payloads: readonly Uint8Array[]): Uint8Array<ArrayBu
   writer.varint(readers.reduce((sum, reader) => sum + reader.varint(), 0));
   readers.forEach(({ offset }, i) => writer.bytes(payloads[i]!.subarray(offset)));
   return writer.copy();
+}
+
+/** The numbers at the start of a payload of the mnode's stream. Throws for any other payload. */
+export function sequenceOf(payload: Uint8Array): Member<Change, 'sequence'> {
+  const reader = new ByteReader(payload);
+  const first = reader.varint() === 0 ? undefined : change.read(reader, 0);
+  if (first?.kind === 'sequence' && reader.error === undefined) return first;
+  throw new TaosError(ErrorCode.TDB_MESSED_MSG, undefined, {
+    detail: 'the changes have no numbers',
+  });
 }
 
 /** Whether a payload needs no `once`, because it is empty or part of the mnode's numbered stream. */

@@ -18,7 +18,7 @@ const STORED = {
 };
 const SENT = {
   40: '1dec3c75c4a8263f', // released in 0.7.0
-  41: '37c91d42e3dece42',
+  41: '67063e7075ed58ec',
 };
 
 function fingerprintOf(lines: readonly string[]): string {

@@ -38,6 +38,8 @@ export const Level = {
   wideStates: 41,
   /** A query can start a watch on a vnode's tables, or rely on one. */
   tableWatches: 41,
+  /** A vnode can hold the creation of tables until their rows arrive, so that both share a sync. */
+  heldChanges: 41,
   /** Stored statements, sources and grants have been migrated, and no leader stores older forms. */
   migratedForms: 41,
 } as const;

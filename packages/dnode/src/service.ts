@@ -298,7 +298,6 @@ export class Dnode {
       cachesOf: (dnodeId) => clientOf(cacheCalls, this.#rpc.client, () => map.endPointOf(dnodeId)),
       notReady: () => this.#membership.notReady(),
       claim: () => this.#foreign.claim,
-      areWritesInOrder: () => this.#vnodes.areWritesInOrder,
     });
     const absences = this.#newAbsences();
     this.#vnodes = this.#newVnodeRouter(absences);
@@ -748,6 +747,7 @@ export class Dnode {
         early,
         verified: this.#verified,
         vnodes: this.vnodes,
+        callLevel: this.features.current,
         config: this.settings.mnodeConfig,
         settingsHost: this.settings,
         dnode: { id: dnodeId, endPoint: endPointOf(config), cores },

@@ -16,6 +16,7 @@ import type { ClusterWork } from './cluster/cluster-work.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import type { LocalRuns } from './cluster/assigned-work.ts';
 import type { ChangeSender } from './delivery/change-sender.ts';
+import type { DeliveryStage } from './delivery/delivery-state.ts';
 import type { VgroupCommand } from './delivery/vnode-commands.ts';
 import { findLogin, noSuchUser } from './rights/logins.ts';
 import type { DbState } from './sdb/db-state.ts';
@@ -54,18 +55,18 @@ export interface Context extends ClusterContext {
 /**
  * Proposes at least one record and, once they are committed, sends vnodes the `commands` and the
  * table changes that follow from the records. A committed change stands: an unreachable vgroup
- * receives its part later, and its error is returned. With `rowsFollow`, the caller writes rows
- * next on the same path, so table changes are only sent and their acknowledgement is not awaited.
+ * receives its part later, and its error is returned. It resolves when the table changes have
+ * reached `stage`.
  */
 export async function commit(
   context: Context,
   records: readonly SdbRecord[],
   commands: readonly VgroupCommand[] = [],
-  rowsFollow = false,
+  stage: DeliveryStage = 'confirmed',
 ): Promise<readonly unknown[]> {
   const { sender, outcome } = context;
   if (outcome !== undefined) outcome.isCommitted = false;
-  const reasons = await sender.commit(records, commands, rowsFollow);
+  const reasons = await sender.commit(records, commands, stage);
   if (outcome !== undefined) outcome.isCommitted = true;
   return reasons;
 }

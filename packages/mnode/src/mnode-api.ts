@@ -45,6 +45,11 @@ export interface MnodeOptions {
   readonly logger: Logger;
   /** Access to the vnodes, which must already be open. */
   readonly vnodes: VnodeService;
+  /**
+   * The feature level at which `vnodes` makes its calls, which may lag behind the cluster's by a
+   * status report. Default: the cluster's.
+   */
+  readonly callLevel?: () => number;
   readonly config: MnodeConfig;
   /** If omitted, no settings are stored, and `config` never changes. */
   readonly settingsHost?: SettingsHost | undefined;

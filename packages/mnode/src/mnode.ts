@@ -22,6 +22,7 @@ import {
 } from '@tdnode/common';
 import {
   BUILD_LEVEL,
+  Level,
   OLDEST_LEVEL,
   directoryCalls,
   feedCalls,
@@ -93,6 +94,7 @@ import { loneCluster, type LoneCluster } from './sdb/lone-cluster.ts';
 import { UndecidedError, notReady } from './sdb/refusals.ts';
 import { MNODE_VGID, type MnodeReplication } from './sdb/replication.ts';
 import { Sdb, hasMnodeFiles } from './sdb/sdb.ts';
+import { levelInForce } from './sdb/state.ts';
 import { idsToSkip } from './sdb/skipped-ids.ts';
 import { forgetUnguarded } from './directory/check-tags.ts';
 import { directoryService } from './directory/directory-service.ts';
@@ -194,12 +196,14 @@ class LocalMnode implements Mnode {
     });
     const isOnline = (dnodeId: number): boolean => cluster.liveness.isOnline(dnodeId);
     const operations = options.operations ?? (() => noOperations);
+    const { callLevel = () => levelInForce(sdb.state) } = options;
     const sender = new ChangeSender({
       sdb,
       vnodes,
       commands,
       logger,
       isOnline,
+      mayHold: () => callLevel() >= Level.heldChanges,
       onLagging: ({ db }) => this.#invalidate([{ kind: 'description', db: db.name }]),
       configOf: ({ db, vgroup }) => vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas),
       unavailability: (place) =>

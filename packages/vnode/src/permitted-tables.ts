@@ -48,6 +48,8 @@ interface TagChange {
  * whether a table has stopped meeting the condition since then.
  */
 export class TagHistory {
+  /** The version of the last write that has set a tag; 0: none since the metadata was opened. */
+  lastVersion = 0;
   /** Oldest first. */
   #changes: TagChange[] = [];
   /** Every change after this time is in `#changes`. */
@@ -60,10 +62,11 @@ export class TagHistory {
   }
 
   /** To be called before the changes are applied. */
-  note(changes: readonly Change[]): void {
+  note(version: number, changes: readonly Change[]): void {
     const { meta, clock } = this.#vnode;
     for (const change of changes) {
       if (change.kind !== 'setTag') continue;
+      this.lastVersion = version;
       const { uid, colId } = change;
       const tid = meta.tables.find(uid);
       if (tid === 0) continue;
@@ -76,6 +79,7 @@ export class TagHistory {
 
   /** To be called when the metadata is replaced. */
   clear(): void {
+    this.lastVersion = 0;
     this.#changes = [];
     this.#completeAfterMs = this.#vnode.clock.now();
   }

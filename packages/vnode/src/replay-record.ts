@@ -64,7 +64,7 @@ export function applyChanges(
   payload: Uint8Array,
   changes = decodeChanges(payload),
 ): void {
-  target.tagHistory?.note(changes);
+  target.tagHistory?.note(version, changes);
   const gone = target.metaStore.apply(version, payload, changes);
   if (gone.length > 0) target.dropTables(version, gone);
   target.undo?.applyChanges(version, changes);

@@ -86,6 +86,8 @@ function kindOf(write: VnodeWrite): VnodeWrite['kind'] | 'correction' {
  */
 function persistBatch(vnode: Vnode): void {
   try {
+    // This may start a sync, so it comes after the whole batch is logged.
+    vnode.replica.requestFinal(vnode.waiting.takeWantedFinal());
     vnode.replica.persist();
   } catch (error) {
     reportIfBug(error);
@@ -203,7 +205,6 @@ function makeEmpty(write: VnodeWrite): readonly Change[] {
  */
 function awaitFinal(vnode: Vnode, write: VnodeWrite): void {
   vnode.waiting.holdUntilFinal(write);
-  vnode.replica.requestFinal(write.version);
 }
 
 function runDigests(vnode: Vnode, writes: readonly VnodeWrite[]): void {

@@ -34,6 +34,8 @@ export interface VnodeWrite {
   /** The batch that it came in. `index` is its position there. */
   batchId: number;
   index: number;
+  /** For a write that came in no batch: called when it ceases to wait for other replicas. */
+  onSettled?: () => void;
 }
 
 /** A submit that passed the checks. */

@@ -155,13 +155,15 @@ export class MnodeClient implements MnodeService {
     supertable: TaggedSupertable,
     tables: readonly { readonly name: string; readonly tags: readonly TagValue[] }[],
     session: Session,
+    rowsFollow = false,
   ): Promise<TableMeta[]> {
-    const request = { db, stable: supertable, tables, session, place: this.#changes.position };
+    const place = this.#changes.position;
+    const request = { db, stable: supertable, tables, session, place, rowsFollow };
     return [...this.#unwrap(await this.#finder.call(catalogCalls.ensureChildTables, request))];
   }
 
-  async ensureSeries(wanted: SeriesRequest): Promise<readonly SeriesTable[]> {
-    const request = { ...wanted, place: this.#changes.position };
+  async ensureSeries(wanted: SeriesRequest, rowsFollow = false): Promise<readonly SeriesTable[]> {
+    const request = { ...wanted, place: this.#changes.position, rowsFollow };
     return this.#unwrap(await this.#finder.call(catalogCalls.ensureSeries, request));
   }
 

@@ -28,6 +28,7 @@ import {
 } from '@tdnode/codec';
 import { GRANTS_MAX, type Grant, type MissingHistory } from '@tdnode/common';
 import { call, service } from '../call.ts';
+import { Level } from '../levels.ts';
 import { condition } from '../fragment/condition.ts';
 import {
   CHANGE_WAIT_MS,
@@ -290,6 +291,9 @@ const seriesGroup = struct({
 });
 export type SeriesGroup = TypeOf<typeof seriesGroup>;
 
+/** See `MnodeService.ensureChildTables`. */
+const rowsFollow = advisory(Level.heldChanges, bool);
+
 const seriesRequest = {
   db: name,
   groups: list(seriesGroup, MAX_NAMES),
@@ -390,6 +394,7 @@ export const catalogCalls = service('mnode', {
       tables: list(struct({ name, tags: list(tagValue, MAX_TAGS) }), MAX_NAMES),
       session,
       place,
+      rowsFollow,
     }),
     response: struct({ value: list(tableMetaShape, MAX_NAMES), news: catalogUpdate }),
     isIdempotent: true,
@@ -398,7 +403,7 @@ export const catalogCalls = service('mnode', {
   }),
   ensureSeries: call({
     since: 37,
-    request: struct({ ...seriesRequest, place }),
+    request: struct({ ...seriesRequest, place, rowsFollow }),
     response: struct({ value: list(seriesTable, MAX_NAMES), news: catalogUpdate }),
     isIdempotent: true,
     maxBytes: MAX_LIST_BYTES,

@@ -89,9 +89,8 @@ export interface MnodeService {
    * Creates the child tables that do not exist, and returns one entry per name. `tags` are
    * converted to the types of `stable.tagIds`. Throws 1536 if that supertable has been replaced.
    *
-   * `rowsFollow`: the caller writes rows next, through the `VnodeService` of this process. If those
-   * cannot overtake the creation of their table, both travel together and this call does not wait
-   * for the vnode.
+   * `rowsFollow`: the caller writes rows next, and calls again if a vnode lacks their table. So
+   * this call does not wait until the vnodes have synced the tables.
    */
   ensureChildTables(
     db: string,

@@ -327,6 +327,27 @@ export const vnodeCalls = service('vnode', {
     maxBytes: MAX_LARGE_BYTES * 4,
   }),
   /**
+   * Hands the leader a payload of the mnode's change stream, which it logs with the rows that
+   * follow. Responds before that; see docs/internals/formats/change.md.
+   */
+  holdChanges: call({
+    since: Level.heldChanges,
+    request: struct({ vgId, payload: blob(MAX_LARGE_BYTES) }),
+    response: nothing,
+    isIdempotent: true,
+    maxBytes: MAX_LARGE_BYTES,
+  }),
+  /**
+   * The number of the last change that the leader has got by `holdChanges`, once a majority has
+   * synced it. 0 if it has got none.
+   */
+  confirmChanges: call({
+    since: Level.heldChanges,
+    request: struct({ vgId }),
+    response: f64,
+    isIdempotent: true,
+  }),
+  /**
    * For each child table, the hash of its tags if they meet the condition, and otherwise
    * `NO_TAG_HASH`. The condition is tested as if the table had its `newTags`.
    */

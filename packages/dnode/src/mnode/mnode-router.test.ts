@@ -25,7 +25,6 @@ function routerOf(answer: AdminResult = affected): {
   const router = new MnodeRouter({
     remote,
     notReady: () => undefined,
-    areWritesInOrder: () => true,
   });
   const leader = (error?: Error): void => {
     const local = {

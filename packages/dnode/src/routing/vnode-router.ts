@@ -154,14 +154,6 @@ export class VnodeRouter {
     this.#changes = new ChangeOrder(systemRandom);
   }
 
-  /**
-   * Whether rows and table metadata changes execute in the order of the `write` calls. That is so
-   * while all vnodes are in this process.
-   */
-  get areWritesInOrder(): boolean {
-    return this.#options.map.isAlone;
-  }
-
   #routeWrite(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {
     const { map, local, hasLocal } = this.#options;
     if (map.isAlone && hasLocal(vgId)) return local.write(vgId, kind, payload);

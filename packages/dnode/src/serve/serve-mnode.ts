@@ -104,14 +104,14 @@ export function serveMnode(server: CallServer, source: MnodeSource): () => void 
       );
       return { value, news: changes.since(place) };
     },
-    ensureChildTables: async ({ db, stable: supertable, tables, session, place }) => {
+    ensureChildTables: async ({ db, stable: supertable, tables, session, place, rowsFollow }) => {
       const value = await ask(source, (mnode) =>
-        mnode.ensureChildTables(db, supertable, tables, session),
+        mnode.ensureChildTables(db, supertable, tables, session, rowsFollow),
       );
       return { value, news: changes.since(place) };
     },
-    ensureSeries: async ({ place, ...request }) => {
-      const value = await ask(source, (mnode) => mnode.ensureSeries(request));
+    ensureSeries: async ({ place, rowsFollow, ...request }) => {
+      const value = await ask(source, (mnode) => mnode.ensureSeries(request, rowsFollow));
       return { value, news: changes.since(place) };
     },
     authenticate: ({ user, password, address }, { signal }) => {

@@ -89,7 +89,6 @@ export class WorkerDnode {
       remote: this.#remoteMnode,
       clock,
       notReady: () => undefined, // the main thread refuses the call
-      areWritesInOrder: () => false,
     });
     this.mnode = mnode;
     const counts = new TransportCounts(options.transports, requester);

@@ -21,10 +21,7 @@ export interface ChildTableRequest {
   readonly supertable: TaggedSupertable;
   readonly tables: readonly { readonly name: string; readonly tags: readonly TagValue[] }[];
   readonly session: Session;
-  /**
-   * Whether the caller writes rows next on the same path as the new tables, so that the vnode's
-   * acknowledgement need not be awaited.
-   */
+  /** See `MnodeService.ensureChildTables`. */
   readonly rowsFollow: boolean;
 }
 
@@ -52,20 +49,20 @@ export class ChildTableBatcher {
    */
   ensure(wanted: ChildTableRequest): Promise<TableMeta[]> {
     return new Promise((resolve) => {
-      if (this.#calls.push({ wanted, resolve }) === 1) queueMicrotask(() => void this.#run());
+      if (this.#calls.push({ wanted, resolve }) === 1) queueMicrotask(() => this.#run());
     });
   }
 
-  async #run(): Promise<void> {
+  #run(): void {
     const calls = this.#calls;
     this.#calls = [];
-    if (calls.length > 1) await this.#createBatch(calls);
+    if (calls.length > 1) void this.#createBatch(calls);
     for (const { wanted, resolve } of calls) resolve(this.#ensureOne(wanted));
   }
 
   /**
-   * Creates the missing tables of all calls together. Errors are ignored here: each call then
-   * retries alone and gets its own error.
+   * Proposes the missing tables of all calls together, before it returns its promise. Errors are
+   * ignored here: each call then waits for its tables, or tries alone, and gets its own error.
    */
   async #createBatch(calls: readonly Call[]): Promise<void> {
     const byDb = new Map<DbState, NewChild[]>();
@@ -84,7 +81,7 @@ export class ChildTableBatcher {
     await Promise.allSettled(
       Array.from(byDb, async ([db, children]) => {
         const missing = missingOf(db, children);
-        if (missing.length > 0) await addChildren(this.#context, db, missing);
+        if (missing.length > 0) await addChildren(this.#context, db, missing, 'held');
       }),
     );
   }
@@ -93,13 +90,16 @@ export class ChildTableBatcher {
     const context = this.#context;
     const { db, children, limits } = this.#childrenOf(wanted);
     const missing = missingOf(db, children);
+    // The vnodes test the tables against grants on single tables, and so must have them first.
+    const stage = wanted.rowsFollow && limits === undefined ? 'held' : 'confirmed';
     const [reason] =
       missing.length === 0
-        ? await awaitDelivery(context, db, namesOf(children))
-        : await addChildren(context, db, missing, wanted.rowsFollow && limits === undefined);
+        ? await awaitDelivery(context, db, namesOf(children), stage)
+        : await addChildren(context, db, missing, stage);
     // A vgroup that has not received its new table cannot take the rows that follow.
     if (reason !== undefined) throw reason;
-    if (missing.length > 0) context.sdb.requireLeader(); // Throws if leadership was lost: the change may then not have been sent, and the new leader delivers it.
+    // After a loss of leadership, the next leader has yet to deliver the tables.
+    context.sdb.requireLeader();
     // A table that existed has expired, or was dropped or renamed, during the wait.
     if (children.some(({ name }) => !nameTaken(db, name))) return this.#ensureOne(wanted);
     const tables = wanted.tables.map(({ name }) => requireTable(db, name));

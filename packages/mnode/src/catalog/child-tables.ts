@@ -21,6 +21,7 @@ import {
 } from '@tdnode/contracts';
 import type { ChildTableEntry, CreateChildTables, Literal } from '@tdnode/sql';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
+import type { DeliveryStage } from '../delivery/delivery-state.ts';
 import { insertLimitsOf, requireCreatable } from '../rights/new-tables.ts';
 import { creatorOf, requireWithinLimits } from '../rights/table-limits.ts';
 import { placeStateTables } from '../rollups/state-tables.ts';
@@ -130,15 +131,14 @@ export function missingOf(db: DbState, children: readonly NewChild[]): NewChild[
 /**
  * Creates tables that are known to be missing, or none if they exceed a `max_tables` or a dnode's memory.
  * Throws MND_NO_ENOUGH_DNODES if not all of them fit; those that fit are still created.
- * Like `commit`, returns the errors of the vgroups that have not
- * received the change. With `rowsFollow`, it does not wait for vgroups to acknowledge a change that
- * has been sent.
+ * Like `commit`, it proposes the record at once, and returns the errors of the vgroups in which the
+ * change has not reached `stage`.
  */
 export async function addChildren(
   context: Context,
   db: DbState,
   missing: readonly NewChild[],
-  rowsFollow = false,
+  stage: DeliveryStage = 'confirmed',
 ): Promise<readonly unknown[]> {
   requireWithinLimits(stateOf(context), missing);
   const { places, children } = placeChildren(context, db, missing);
@@ -163,7 +163,7 @@ export async function addChildren(
       for (let i = 0; i < at; i++) add(firstUid + i, children[i]!.creator);
     });
     const records = [...places.records, record, ...options, ...creators];
-    reasons = await commit(context, records, [], rowsFollow);
+    reasons = await commit(context, records, [], stage);
   }
   if (places.refused > 0) throw vgroupsFullError(db);
   return reasons;

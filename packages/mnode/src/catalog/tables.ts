@@ -23,7 +23,7 @@ import {
 } from '@tdnode/contracts';
 import type { CreateSupertable, CreateTable } from '@tdnode/sql';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
-import type { DeliveryStage } from '../delivery/change-sender.ts';
+import type { DeliveryStage } from '../delivery/delivery-state.ts';
 import { creatorOf, requireWithinLimits } from '../rights/table-limits.ts';
 import { schemaOfTable, type DbState, type SchemaState } from '../sdb/db-state.ts';
 import { creatorRecords } from '../sdb/definitions.ts';

@@ -33,6 +33,21 @@ async function tagsOf({ mnode }: Harness, name: string) {
   return /TAGS \((.*)\)/.exec(String(data![0]![1]))![1];
 }
 
+/** The first status report raises the feature level. */
+async function raiseLevel({ mnode }: Harness) {
+  await mnode.onStatus({
+    dnodeId: 1,
+    clusterId: mnode.clusterId,
+    endPoint: 'localhost:6030',
+    version: versionWithLevel('2.1.2.0'),
+    cores: 2,
+    role: 0,
+    load: { cpu: 0, memory: 0, disk: 0, bandwidth: 0 },
+    parameters: defaultMnodeConfig.cluster,
+    vnodes: [],
+  });
+}
+
 async function reopened(harness: Harness) {
   await harness.mnode.close();
   return openHarness(harness);
@@ -85,17 +100,7 @@ test.each([
 test('a resync repeats lost renames, and those of tables that it creates', async () => {
   const first = await withTables();
   const { vnodes } = first;
-  await first.mnode.onStatus({
-    dnodeId: 1,
-    clusterId: first.mnode.clusterId,
-    endPoint: 'localhost:6030',
-    version: versionWithLevel('2.1.2.0'),
-    cores: 2,
-    role: 0,
-    load: { cpu: 0, memory: 0, disk: 0, bandwidth: 0 },
-    parameters: defaultMnodeConfig.cluster,
-    vnodes: [],
-  });
+  await raiseLevel(first);
   const earlier = structuredClone(vnodes.vnodes.get(2)!);
   await run(first, 'alter table t0 rename to t1', 'alter table old rename to t0');
   const harness = await reopened(first);
@@ -179,3 +184,45 @@ test('a lookup at a new leader waits for a vgroup that lacks a change', async ()
   const nextIteration = new Promise((resolve) => setImmediate(resolve, 'waiting'));
   expect(await Promise.race([mnode.tables('d', ['t1']), nextIteration])).toBe('waiting');
 });
+
+/** Creates a table as a write does, in a vnode that loses what it holds and confirms when told to. */
+async function withLostTable() {
+  const harness = await withTables();
+  const { mnode, vnodes } = harness;
+  await raiseLevel(harness);
+  const [meta] = await mnode.tables('d', ['s']);
+  const supertable = taggedSupertable('s', meta!.uid, meta!.schema);
+  const confirmation = Promise.withResolvers<number>();
+  vi.spyOn(vnodes, 'holdChanges').mockResolvedValue();
+  vi.spyOn(vnodes, 'confirmChanges').mockReturnValue(confirmation.promise);
+  const ensure = () =>
+    mnode.ensureChildTables('d', supertable, [{ name: 't1', tags: [5, 6] }], session, true);
+  const [table] = await ensure();
+  const hasTable = (): boolean => vnodes.vnodes.get(2)!.tables.has(table!.uid);
+  expect(hasTable()).toBe(false);
+  return { mnode, ensure, hasTable, confirmation };
+}
+
+test('a lost held change is sent again when its writer returns', async () => {
+  const { ensure, hasTable } = await withLostTable();
+  await ensure();
+  expect(hasTable()).toBe(true);
+});
+
+test('a lost held change is sent again before a lookup finds its table', async () => {
+  const { mnode, hasTable } = await withLostTable();
+  expect(mnode.peekTable?.('d', 't1')).toBeUndefined();
+  await mnode.tables('d', ['t1']);
+  expect(hasTable()).toBe(true);
+});
+
+test.each(['is too low', 'fails'])(
+  'a lost held change is sent again if its confirmation %s',
+  async (outcome) => {
+    const { hasTable, confirmation } = await withLostTable();
+    if (outcome === 'fails') confirmation.reject(new Error('its host is away'));
+    else confirmation.resolve(0);
+    await new Promise((resolve) => setImmediate(resolve));
+    expect(hasTable()).toBe(true);
+  },
+);

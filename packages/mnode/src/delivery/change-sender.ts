@@ -13,6 +13,13 @@ import type { VgroupState } from '../sdb/db-state.ts';
 import { undeliveredChildTables } from '../sdb/old-changes.ts';
 import type { Sdb } from '../sdb/sdb.ts';
 import type { VgroupPlace } from '../sdb/vgroup-index.ts';
+import {
+  newDeliveryState,
+  settleAll,
+  settleReached,
+  type DeliveryStage,
+  type DeliveryState,
+} from './delivery-state.ts';
 import { planResync } from './resync.ts';
 import { sendCommand, type CommandRoutes, type VgroupCommand } from './vnode-commands.ts';
 
@@ -36,6 +43,8 @@ export interface SenderServices extends CommandRoutes {
   readonly sdb: Sdb;
   readonly vnodes: VnodeService;
   readonly logger: Logger;
+  /** Whether the feature level lets vnodes hold changes. */
+  mayHold(): boolean;
   /** Called when a statement is about to return although this vgroup lacks its changes. */
   onLagging(place: VgroupPlace): void;
   configOf(place: VgroupPlace): VnodeConfig;
@@ -49,56 +58,6 @@ export interface SenderServices extends CommandRoutes {
 }
 
 /**
- * How far a change must have got before its caller goes on:
- * - `sent`: for a caller whose rows queue behind the change on the same path.
- * - `applied`: the vgroup's leader has it. That is enough for a lookup, and can be learned from a
- *   vgroup that serves reads but lacks the quorum for a write.
- * - `confirmed`: a majority has synced it.
- */
-export type DeliveryStage = 'sent' | 'applied' | 'confirmed';
-
-interface Waiter {
-  readonly number: number;
-  readonly stage: DeliveryStage;
-  readonly settle: (failure: unknown) => void;
-}
-
-/** This leader's delivery state for one vgroup. */
-interface DeliveryState {
-  /**
-   * The vnode has confirmed that a majority has synced the changes up to this number; -1 after a
-   * renumbering.
-   */
-  confirmed: number;
-  /**
-   * While a message is in flight, the number of the last change that the vnode had applied before
-   * it. Otherwise -1.
-   */
-  applied: number;
-  /**
-   * The number of the vnode's last change may differ from `confirmed`, so it is queried before
-   * anything is sent.
-   */
-  isInDoubt: boolean;
-  /** See `ChangeSender.historyOf`. */
-  history: symbol;
-  /** The vnode's tables do not match the numbered changes, so it needs a resync. */
-  isDiverged: boolean;
-  /** This leader placed the vgroup, and a majority of its replicas may not exist yet. */
-  isNew: boolean;
-  /** Changes up to this number are committed and due for delivery. */
-  target: number;
-  /** The vnode has caught up with this leader, and no attempt has failed since. */
-  isPrompt: boolean;
-  /** The `target` for which `onLagging` was last called. */
-  reported: number;
-  waiters: Waiter[];
-  isRunning: boolean;
-  /** The error of the last attempt, so that it is logged only once. */
-  failure: string | undefined;
-}
-
-/**
  * Sends each vgroup its queue of numbered table changes (sdb/change-queue.ts), and vnodes their
  * commands. It is active only on the mnode leader.
  *
@@ -108,6 +67,9 @@ interface DeliveryState {
  * which mnode sends it or how late it arrives. If the queue no longer has the changes that a vnode
  * needs, the sender does a resync: it compares the two catalogs and sends the differences. A vnode
  * responds once a majority has synced the message. An unreachable vgroup does not block the others.
+ *
+ * A message whose callers write rows next is *held* instead: the vnode responds at once, logs it
+ * with those rows, and confirms it in a separate call. See docs/internals/formats/change.md.
  */
 export class ChangeSender {
   readonly #services: SenderServices;
@@ -130,6 +92,18 @@ export class ChangeSender {
   }
 
   /**
+   * The payloads of a vgroup's unconfirmed changes, oldest first. Undefined unless the vgroup has
+   * kept up with this leader, because they may then be many, and their delivery may have ceased.
+   */
+  unconfirmedChanges(vgroup: VgroupState): readonly Uint8Array[] | undefined {
+    if (!this.mayLackChanges(vgroup)) return [];
+    const { isNumbered, trimmed, payloads } = vgroup.changes;
+    const { confirmed, isPrompt, isInDoubt } = this.#deliveryOf(vgroup);
+    if (!isNumbered || !isPrompt || isInDoubt || confirmed < trimmed) return undefined;
+    return payloads.slice(confirmed - trimmed);
+  }
+
+  /**
    * Returns a token for the history of changes that this leader knows a vgroup to have. The token
    * is replaced when the vnode turns out to have lost confirmed changes, or the leadership ends.
    */
@@ -145,7 +119,7 @@ export class ChangeSender {
   async commit(
     records: readonly SdbRecord[],
     commands: readonly VgroupCommand[],
-    resolvesOnSend: boolean,
+    stage: DeliveryStage,
   ): Promise<readonly unknown[]> {
     const { sdb } = this.#services;
     const dbs = new Set(records.flatMap((record) => ('db' in record ? [record.db] : [])));
@@ -155,18 +129,14 @@ export class ChangeSender {
     const decided = sdb.proposeAndAwaitOutcome(records);
     const changed = vgroupsNow().filter((vgroup) => before.get(vgroup) !== lastChangeOf(vgroup));
     for (const vgroup of changed) if (!before.has(vgroup)) this.#deliveryOf(vgroup).isNew = true;
+    for (const vgroup of changed) this.#deliveryOf(vgroup).proposed = lastChangeOf(vgroup);
     const positions = positionsOf(changed);
     await decided;
     if (!sdb.isLeader) return []; // The next leader sends the commands and changes.
     const sent = commands.map((command) =>
       sendCommand(this.#services, command).then(nothing, (error: unknown) => error),
     );
-    return failuresOf([
-      ...sent,
-      ...positions.map((position) =>
-        this.#deliver(position, resolvesOnSend ? 'sent' : 'confirmed'),
-      ),
-    ]);
+    return failuresOf([...sent, ...positions.map((position) => this.#deliver(position, stage))]);
   }
 
   /**
@@ -183,6 +153,23 @@ export class ChangeSender {
     return failuresOf(positions.map((position) => this.#deliver(position, stage)));
   }
 
+  /** Like `catchUp`, but only up to these positions. It waits for no later record to be committed. */
+  async catchUpTo(
+    positions: readonly QueuePosition[],
+    stage: DeliveryStage,
+  ): Promise<readonly unknown[]> {
+    const { sdb } = this.#services;
+    const isDue = ({ vgId, number }: QueuePosition): boolean =>
+      number <= (this.#deliveries.get(vgId)?.target ?? -1);
+    if (!positions.every(isDue)) await sdb.settled();
+    // A failover may have rolled changes back since the caller read the positions.
+    const limited = positions.map(({ vgId, number }) => {
+      const vgroup = sdb.state.vgroups.find(vgId)?.vgroup;
+      return { vgId, number: vgroup === undefined ? 0 : Math.min(number, lastChangeOf(vgroup)) };
+    });
+    return failuresOf(limited.map((position) => this.#deliver(position, stage)));
+  }
+
   /**
    * Retries every vgroup that may lack changes or whose position is in doubt, unless a delivery to
    * it is in progress.
@@ -191,17 +178,20 @@ export class ChangeSender {
     const { sdb } = this.#services;
     for (const vgId of this.#deliveries.keys())
       if (sdb.state.vgroups.find(vgId) === undefined) this.#deliveries.delete(vgId);
-    const due = this.#vgroups().filter((vgroup) => {
-      const delivery = this.#deliveries.get(vgroup.vgId);
-      return (
-        delivery?.isRunning !== true &&
-        (this.mayLackChanges(vgroup) || delivery?.isInDoubt === true)
-      );
-    });
+    const due = this.#vgroups().filter((vgroup) => this.#needsRetry(vgroup));
     if (due.length === 0) return;
     const positions = positionsOf(due);
     await sdb.settled();
     await Promise.all(positions.map((position) => this.#deliver(position, 'confirmed')));
+  }
+
+  #needsRetry(vgroup: VgroupState): boolean {
+    const delivery = this.#deliveries.get(vgroup.vgId);
+    if (delivery === undefined) return this.mayLackChanges(vgroup);
+    // A retry would send as a write what a statement is about to have held.
+    const isAboutToRun = delivery.proposed > delivery.target;
+    if (isAboutToRun || delivery.isRunning || delivery.isConfirming) return false;
+    return this.mayLackChanges(vgroup) || delivery.isInDoubt;
   }
 
   /**
@@ -234,7 +224,7 @@ export class ChangeSender {
    * next leader sends the committed changes.
    */
   abandon(): void {
-    for (const delivery of this.#deliveries.values()) settle(delivery, () => true, undefined);
+    for (const delivery of this.#deliveries.values()) settleAll(delivery);
     this.#deliveries = new Map();
   }
 
@@ -242,24 +232,8 @@ export class ChangeSender {
     return [...this.#services.sdb.state.dbs.values()].flatMap(({ vgroups }) => vgroups);
   }
 
-  #deliveryOf({ vgId, changes }: VgroupState): DeliveryState {
-    let delivery = this.#deliveries.get(vgId);
-    if (delivery === undefined) {
-      const flags = { isInDoubt: true, isDiverged: false, isNew: false, isRunning: false };
-      delivery = {
-        ...flags,
-        confirmed: changes.trimmed,
-        applied: -1,
-        history: Symbol(),
-        target: 0,
-        reported: 0,
-        isPrompt: false,
-        waiters: [],
-        failure: undefined,
-      };
-      this.#deliveries.set(vgId, delivery);
-    }
-    return delivery;
+  #deliveryOf(vgroup: VgroupState): DeliveryState {
+    return this.#deliveries.getOrInsertComputed(vgroup.vgId, () => newDeliveryState(vgroup));
   }
 
   /**
@@ -271,11 +245,13 @@ export class ChangeSender {
     if (vgroup === undefined) return Promise.resolve();
     const delivery = this.#deliveryOf(vgroup);
     delivery.target = Math.max(delivery.target, number);
-    if (stage === 'applied' && number <= delivery.applied) return Promise.resolve();
+    if (stage !== 'confirmed' && number <= delivery.applied) return Promise.resolve();
+    // The first change of a vgroup must be confirmed, which records that it is in use.
+    const needsSync = !vgroup.hasBegun || (stage === 'held' && !this.#services.mayHold());
     return new Promise((resolve) => {
       delivery.waiters.push({
         number,
-        stage: vgroup.hasBegun ? stage : 'confirmed',
+        stage: needsSync ? 'confirmed' : stage,
         settle: resolve,
       });
       if (delivery.isRunning) return;
@@ -293,7 +269,7 @@ export class ChangeSender {
         refusals = 0;
         delivery.failure = undefined;
         delivery.isPrompt ||= delivery.confirmed >= delivery.target;
-        settle(delivery, ({ number }) => number <= delivery.confirmed, undefined);
+        settleReached(delivery, 'confirmed', delivery.confirmed);
       } catch (error) {
         delivery.isInDoubt = true;
         const code = error instanceof TaosError ? error.code : undefined;
@@ -310,7 +286,7 @@ export class ChangeSender {
     const { sdb, logger } = this.#services;
     const place = sdb.state.vgroups.find(vgId);
     // A vgroup that was dropped meanwhile needs nothing.
-    if (place === undefined) return settle(delivery, () => true, undefined);
+    if (place === undefined) return settleAll(delivery);
     delivery.isPrompt = false;
     if (delivery.target > delivery.reported) this.#services.onLagging(place);
     delivery.reported = delivery.target;
@@ -318,7 +294,7 @@ export class ChangeSender {
     if (reason !== delivery.failure && this.#deliveries.get(vgId) === delivery)
       logger.warn('MND', `vgId:${vgId} will get its schema changes later: ${reason}`);
     delivery.failure = reason;
-    settle(delivery, () => true, error);
+    settleAll(delivery, error);
   }
 
   /**
@@ -344,13 +320,13 @@ export class ChangeSender {
     if (!delivery.isInDoubt && delivery.target <= delivery.confirmed) return;
     const unavailability = services.unavailability(place);
     if (unavailability !== undefined) throw unavailability;
-    const after = delivery.isInDoubt
-      ? (await services.vnodes.catalog({ vgId: vgId as VgId, withTables: false })).lastChange
-      : delivery.confirmed;
+    const { isInDoubt } = delivery;
+    const after = isInDoubt ? await this.#queryPosition(vgId) : delivery.position;
     const { vgroup } = this.#placeOf(vgId, delivery);
     if (after > lastChangeOf(vgroup)) return this.#renumber(vgId, delivery, after);
     if (after < delivery.confirmed) delivery.history = Symbol();
     delivery.confirmed = Math.min(delivery.confirmed, after);
+    delivery.position = after;
     const { stored, coversFrom } = vgroup.tagValues;
     // The vnode is behind the change from which the tag set is valid, so it may have older tag
     // values that the set lacks. Once the vnode has caught up, nothing would reveal that, so the
@@ -363,34 +339,91 @@ export class ChangeSender {
     // sent even if it is empty, because the response confirms that they are.
     if (after === delivery.confirmed && after >= delivery.target && vgroup.hasBegun) return;
     const payloads = nextMessage(vgroup, after, delivery.target);
+    const sequence = { after, last: after + payloads.length };
+    // After a doubt, only a write shows why the vnode has not taken the changes.
+    const needsWrite = isInDoubt || delivery.waiters.some(({ stage }) => stage === 'confirmed');
+    if (!needsWrite) {
+      if (delivery.waiters.some(({ number }) => number <= after))
+        return this.#verifyHeld(vgId, delivery);
+      if (delivery.waiters.some(({ stage }) => stage === 'held'))
+        return this.#hold(vgId, delivery, sequence, payloads);
+    }
     // Release the lookups that need only the changes which the vnode has already applied. Without a
     // quorum, the message below takes seconds to fail.
-    if (vgroup.hasBegun) delivery.applied = after;
-    settle(delivery, ({ number, stage }) => stage === 'applied' && number <= after, undefined);
+    if (vgroup.hasBegun) delivery.applied = isInDoubt ? after : delivery.confirmed;
+    settleReached(delivery, 'applied', delivery.applied);
     try {
-      await this.#send(vgId, delivery, { after, last: after + payloads.length }, payloads);
+      await this.#send(vgId, delivery, sequence, payloads);
     } finally {
       delivery.applied = -1;
     }
   }
 
+  /** The vnode applies the changes that it holds before it responds. */
+  async #queryPosition(vgId: number): Promise<number> {
+    const found = await this.#services.vnodes.catalog({ vgId: vgId as VgId, withTables: false });
+    return found.lastChange;
+  }
+
   async #send(
     vgId: number,
     delivery: DeliveryState,
-    { after, last }: { readonly after: number; readonly last: number },
+    sequence: Sequence,
     payloads: readonly Uint8Array[],
   ): Promise<void> {
-    const head = encodeChanges([{ kind: 'sequence', after, last }]);
-    const written = this.#services.vnodes.write(
-      vgId as VgId,
-      'change',
-      joinChanges([head, ...payloads]),
-    );
-    settle(delivery, ({ number, stage }) => stage === 'sent' && number <= last, undefined);
-    await written;
+    await this.#services.vnodes.write(vgId as VgId, 'change', messageOf(sequence, payloads));
     await this.#services.markVgroupInUse(vgId);
-    delivery.confirmed = last;
+    delivery.confirmed = sequence.last;
+    delivery.position = sequence.last;
     delivery.isInDoubt = false;
+  }
+
+  async #hold(
+    vgId: number,
+    delivery: DeliveryState,
+    sequence: Sequence,
+    payloads: readonly Uint8Array[],
+  ): Promise<void> {
+    const payload = messageOf(sequence, payloads);
+    await this.#services.vnodes.holdChanges({ vgId: vgId as VgId, payload });
+    delivery.position = sequence.last;
+    settleReached(delivery, 'held', sequence.last);
+    if (!delivery.isConfirming) void this.#confirmHeld(vgId, delivery);
+  }
+
+  /**
+   * Serves the waiters of changes that were held earlier. Those may be lost by now, which is why a
+   * writer whose rows were refused asks again.
+   */
+  async #verifyHeld(vgId: number, delivery: DeliveryState): Promise<void> {
+    const position = await this.#queryPosition(vgId);
+    if (position === delivery.position) settleReached(delivery, 'applied', position);
+    else delivery.isInDoubt = true;
+  }
+
+  /** Advances `confirmed` to `position`, without holding up further messages. */
+  async #confirmHeld(vgId: number, delivery: DeliveryState): Promise<void> {
+    const { vnodes, logger } = this.#services;
+    const isDue = (): boolean =>
+      this.#deliveries.get(vgId) === delivery && delivery.confirmed < delivery.position;
+    delivery.isConfirming = true;
+    try {
+      while (isDue()) {
+        const { position, target } = delivery;
+        const synced = await vnodes.confirmChanges({ vgId: vgId as VgId });
+        // Another replica leads now, or the vnode was found further back meanwhile.
+        if (synced < position || delivery.position < position) break;
+        delivery.confirmed = Math.max(delivery.confirmed, position);
+        delivery.isPrompt ||= position >= target && !delivery.isInDoubt;
+        settleReached(delivery, 'confirmed', position);
+      }
+    } catch (error) {
+      logger.debug('MND', () => `vgId:${vgId} gets held changes again: ${errorMessageOf(error)}`);
+    }
+    delivery.isConfirming = false;
+    if (!isDue()) return;
+    delivery.isInDoubt = true;
+    await this.#deliver({ vgId, number: delivery.target }, 'confirmed');
   }
 
   /** Renumbers the queue above any number that a vnode has, which forces a resync of the vgroup. */
@@ -407,6 +440,7 @@ export class ChangeSender {
     ];
     await sdb.propose(setChangesRecords({ db: db.name, vgId, trimmed, payloads }));
     delivery.confirmed = -1;
+    delivery.position = -1;
     delivery.isInDoubt = true;
     delivery.target = Math.max(delivery.target, trimmed + payloads.length);
   }
@@ -422,8 +456,7 @@ export class ChangeSender {
     const payloads = encodeInPayloads(changes);
     // The vnode's position stays until the last message, so an interrupted resync starts again.
     for (const payload of payloads.slice(0, -1)) {
-      const head = encodeChanges([{ kind: 'sequence', after, last: after }]);
-      await vnodes.write(vgId as VgId, 'change', joinChanges([head, payload]));
+      await vnodes.write(vgId as VgId, 'change', messageOf({ after, last: after }, [payload]));
     }
     await this.#send(vgId, delivery, { after, last }, payloads.slice(-1));
     delivery.isDiverged = false;
@@ -440,13 +473,23 @@ export class ChangeSender {
 }
 
 /** The number of a vgroup's last change at some moment. */
-interface QueuePosition {
+export interface QueuePosition {
   readonly vgId: number;
   readonly number: number;
 }
 
 function positionsOf(vgroups: readonly VgroupState[]): QueuePosition[] {
   return vgroups.map((vgroup) => ({ vgId: vgroup.vgId, number: lastChangeOf(vgroup) }));
+}
+
+/** The number of the change that a message follows, and that of its last one. */
+interface Sequence {
+  readonly after: number;
+  readonly last: number;
+}
+
+function messageOf(sequence: Sequence, payloads: readonly Uint8Array[]): Uint8Array {
+  return joinChanges([encodeChanges([{ kind: 'sequence', ...sequence }]), ...payloads]);
 }
 
 function nextMessage({ changes }: VgroupState, after: number, target: number): Uint8Array[] {
@@ -456,16 +499,6 @@ function nextMessage({ changes }: VgroupState, after: number, target: number): U
     bytes += payloads.at(-1)!.length;
   }
   return payloads;
-}
-
-function settle(
-  delivery: DeliveryState,
-  isDone: (waiter: Waiter) => boolean,
-  failure: unknown,
-): void {
-  const done = delivery.waiters.filter(isDone);
-  delivery.waiters = delivery.waiters.filter((waiter) => !isDone(waiter));
-  for (const waiter of done) waiter.settle(failure);
 }
 
 const nothing = (): undefined => undefined;

@@ -6,6 +6,7 @@ import { TableBudget } from '../rights/table-limits.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { userTableCount } from '../sdb/rollups.ts';
 import type { SdbState } from '../sdb/state.ts';
+import { seriesKey } from './pending-tables.ts';
 import type { Sought } from './search.ts';
 
 /** The name of a series' table, or the limit that refuses it. */
@@ -53,7 +54,7 @@ export class NewTables {
 
   /** The key in `#byHash` that the series has, or would get. */
   #keyOf({ wanted, supertable }: Sought): number {
-    for (let key = wanted.tagHash ^ supertable.uid; ; key++) {
+    for (let key = seriesKey(supertable.uid, wanted.tagHash); ; key++) {
       const child = this.#byHash.get(key);
       if (child === undefined) return key;
       const { tags } = supertable.schema;

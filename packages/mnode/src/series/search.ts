@@ -3,7 +3,10 @@ import { ByteWriter, ErrorCode, TaosError, type VgId } from '@tdnode/common';
 import { tagValues, type SeriesSearch, type WantedSeries } from '@tdnode/contracts';
 import { unavailabilityOf } from '../cluster/view.ts';
 import type { Context } from '../context.ts';
+import type { QueuePosition } from '../delivery/change-sender.ts';
+import { lastChangeOf } from '../sdb/change-queue.ts';
 import type { DbState, SchemaState, VgroupState } from '../sdb/db-state.ts';
+import { pendingKeys, seriesKey } from './pending-tables.ts';
 
 /** A series, and its table once that is known. */
 export interface Sought {
@@ -14,6 +17,17 @@ export interface Sought {
   vgId: number;
   /** Set if a vgroup that did not answer may have its table. */
   failure: TaosError | undefined;
+  /** Set if it was not found, but a vgroup's changes up to this position may create its table. */
+  pendingAt: QueuePosition | undefined;
+}
+
+/** A vgroup's response, and what that may lack. */
+interface Answer {
+  readonly uids: Float64Array;
+  /** See `pendingKeys`. */
+  readonly pending: readonly number[];
+  /** The end of the vgroup's queue when it was asked. */
+  readonly position: QueuePosition;
 }
 
 type Question = Omit<SeriesSearch, 'vgId' | 'lastSplit'>;
@@ -40,8 +54,8 @@ export async function searchVgroups(
   for (const [i, answer] of answers.entries()) {
     if (answer instanceof TaosError) continue;
     series.forEach((one, at) => {
-      if (!isBetter(answer[at]!, one.uid, question.preferredUids[at]!)) return;
-      one.uid = answer[at]!;
+      if (!isBetter(answer.uids[at]!, one.uid, question.preferredUids[at]!)) return;
+      one.uid = answer.uids[at]!;
       one.vgId = vgroups[i]!.vgId;
     });
   }
@@ -51,12 +65,25 @@ export async function searchVgroups(
     if (answer.code === ErrorCode.TDB_TABLE_RECONFIGURE) throw answer;
     for (const one of await inDoubt(context, db, vgroups[i]!, series)) one.failure = answer;
   }
+  markPending(series, answers);
   // An undrop may have brought back the table of a series after its vgroup had answered.
   const overtaken = series.filter(
     ({ wanted, uid }, at) =>
       uid === 0 && uidOfTable(db, wanted.name) !== question.preferredUids[at],
   );
   await searchVgroups(context, db, overtaken);
+}
+
+function markPending(series: readonly Sought[], answers: readonly (Answer | TaosError)[]): void {
+  const positions = new Map<number, QueuePosition>();
+  for (const answer of answers) {
+    if (answer instanceof TaosError) continue;
+    for (const key of answer.pending) positions.set(key, answer.position);
+  }
+  for (const one of series) {
+    const key = seriesKey(one.supertable.uid, one.wanted.tagHash);
+    one.pendingAt = one.uid === 0 ? positions.get(key) : undefined;
+  }
 }
 
 /** 0 if no table has this name. */
@@ -91,14 +118,19 @@ async function ask(
   db: DbState,
   vgroup: VgroupState,
   question: Question,
-): Promise<Float64Array | TaosError> {
+): Promise<Answer | TaosError> {
   // Read together with the list of vgroups, so that a split hides no table from the search.
   const { lastSplit } = vgroup.marks;
+  const vgId = vgroup.vgId as VgId;
+  const position = { vgId, number: lastChangeOf(vgroup) };
+  const pending = pendingKeys(context, db, vgroup);
   try {
-    // The vnode must have the tables and schemas of all earlier statements.
-    const [reason = outageOf(context, db, vgroup)] = await context.sender.catchUp([vgroup]);
+    // The vnode must have all changes of earlier statements, except for the pending tables.
+    const behind = pending === undefined ? [vgroup] : [];
+    const [reason = outageOf(context, db, vgroup)] = await context.sender.catchUp(behind);
     if (reason !== undefined) throw reason;
-    return await context.vnodes.findSeries({ ...question, vgId: vgroup.vgId as VgId, lastSplit });
+    const uids = await context.vnodes.findSeries({ ...question, vgId, lastSplit });
+    return { uids, pending: pending ?? [], position };
   } catch (error) {
     if (error instanceof TaosError) return error;
     throw error;

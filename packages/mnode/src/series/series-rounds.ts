@@ -4,6 +4,8 @@ import { addChildren } from '../catalog/child-tables.ts';
 import { awaitDelivery, nameTaken } from '../catalog/tables.ts';
 import { TableMemoryError } from '../cluster/table-memory.ts';
 import { noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
+import type { QueuePosition } from '../delivery/change-sender.ts';
+import type { DeliveryStage } from '../delivery/delivery-state.ts';
 import { creatorOf } from '../rights/table-limits.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { NewTables, type PlannedTable } from './new-tables.ts';
@@ -12,20 +14,23 @@ import { searchVgroups, type Sought } from './search.ts';
 /** A round takes no further request once it has this many series, since it blocks the thread. */
 const SERIES_PER_ROUND = 5000;
 
+/** A round's result for a series. One that is `pending` may have a table that a vnode did not have yet. */
+type Outcome = SeriesTable | { readonly kind: 'pending'; readonly position: QueuePosition };
+
 interface Call {
   readonly request: SeriesRequest;
   readonly rowsFollow: boolean;
-  readonly resolve: (tables: SeriesTable[]) => void;
+  readonly resolve: (outcomes: Outcome[]) => void;
   readonly reject: (error: unknown) => void;
   series: readonly Sought[];
-  /** Undefined for a series that the search has found. */
+  /** Undefined for a series that the search has found, or that is pending. */
   planned: readonly (PlannedTable | undefined)[];
 }
 
 /**
  * Finds the tables of series, and creates those that are missing. Each database has one round at a
  * time, so that no series is created twice. A round serves the waiting requests with one search and
- * one WAL record. See docs/internals/protocols/series.md.
+ * one WAL record, and ends when it has proposed that. See docs/internals/protocols/series.md.
  */
 export class SeriesRounds {
   readonly #context: Context;
@@ -38,6 +43,32 @@ export class SeriesRounds {
 
   /** See `MnodeService.ensureSeries`. The caller checks the rights, with `ensurePermittedSeries`. */
   ensure(request: SeriesRequest, rowsFollow: boolean): Promise<SeriesTable[]> {
+    return this.#resolvePending(request, rowsFollow, 'applied');
+  }
+
+  /** Takes part in a round. For pending series, waits until their changes reach `stage`, and asks again. */
+  async #resolvePending(
+    request: SeriesRequest,
+    rowsFollow: boolean,
+    stage: DeliveryStage,
+  ): Promise<SeriesTable[]> {
+    const outcomes = await this.#joinRound(request, rowsFollow);
+    if (outcomes.every((outcome) => outcome.kind !== 'pending')) return outcomes;
+    const pending = outcomes.filter((outcome) => outcome.kind === 'pending');
+    const positions = new Set(pending.map(({ position }) => position));
+    const [reason] = await this.#context.sender.catchUpTo([...positions], stage);
+    if (reason !== undefined) throw reason;
+    // A series that is pending again was not in those tables. It is new once they are confirmed.
+    const found = await this.#resolvePending(
+      onlyPending(request, outcomes),
+      rowsFollow,
+      'confirmed',
+    );
+    let next = 0;
+    return outcomes.map((outcome) => (outcome.kind === 'pending' ? found[next++]! : outcome));
+  }
+
+  #joinRound(request: SeriesRequest, rowsFollow: boolean): Promise<Outcome[]> {
     return new Promise((resolve, reject) => {
       const call = { request, rowsFollow, resolve, reject, series: [], planned: [] };
       const waiting = this.#waiting.get(request.db);
@@ -50,9 +81,7 @@ export class SeriesRounds {
     this.#waiting.set(db, waiting);
     while (waiting.length > 0) {
       const calls = takeRound(waiting);
-      await this.#runRound(calls).catch((error: unknown) => {
-        for (const { reject } of calls) reject(error);
-      });
+      await this.#runRound(calls).catch((error: unknown) => rejectAll(calls, error));
     }
     this.#waiting.delete(db);
   }
@@ -65,12 +94,16 @@ export class SeriesRounds {
     await searchVgroups(context, db, sought);
     const plan = new NewTables(stateOf(context), db);
     const planned = passing(valid, (call) => this.#plan(db, call, plan));
-    const finish = (call: Call): void => call.resolve(tablesOf(db, call));
+    const finish = (call: Call): void => call.resolve(outcomesOf(db, call));
     // A request whose tables were all found neither waits for new ones, nor fails with them.
     passing(planned.filter(isComplete), finish);
     const creating = planned.filter((call) => !isComplete(call));
-    await this.#create(db, creating, plan);
-    passing(creating, finish);
+    if (creating.length === 0) return;
+    // The record is proposed at once, so the next round finds its tables in the vgroups' queues.
+    this.#create(db, creating, plan).then(
+      () => passing(creating, finish),
+      (error: unknown) => rejectAll(creating, error),
+    );
   }
 
   #plan(db: DbState, call: Call, plan: NewTables): void {
@@ -81,20 +114,20 @@ export class SeriesRounds {
     for (const { failure } of call.series) if (failure !== undefined) throw failure;
     const creator = creatorOf(call.request.session);
     call.planned = call.series.map((one) =>
-      one.uid === 0 ? plan.plan(one, maxTables, creator) : undefined,
+      one.uid === 0 && one.pendingAt === undefined ? plan.plan(one, maxTables, creator) : undefined,
     );
   }
 
   async #create(db: DbState, calls: readonly Call[], { children }: NewTables): Promise<void> {
     const context = this.#context;
-    const rowsFollow = calls.every((call) => call.rowsFollow);
+    const stage = calls.every(({ rowsFollow }) => rowsFollow) ? 'held' : 'confirmed';
     // Another statement may just have created a table that is wanted by name.
     const named = calls.flatMap(({ series }) =>
       series
         .filter(({ wanted }) => wanted.tagHash === NO_TAG_HASH)
         .map(({ wanted }) => wanted.name),
     );
-    const delivering = awaitDelivery(context, db, named);
+    const delivering = awaitDelivery(context, db, named, stage);
     const refuse = (error: unknown): never[] => {
       if (!(error instanceof TableMemoryError)) throw error;
       // The requests go on, because their series that have tables must still get their rows.
@@ -102,7 +135,7 @@ export class SeriesRounds {
       return [];
     };
     const creating =
-      children.length === 0 ? [] : addChildren(context, db, children, rowsFollow).catch(refuse);
+      children.length === 0 ? [] : addChildren(context, db, children, stage).catch(refuse);
     const [reason] = (await Promise.all([delivering, creating])).flat();
     // A vgroup that has not received its new table cannot take the rows that follow.
     if (reason !== undefined) throw reason;
@@ -120,7 +153,14 @@ export class SeriesRounds {
     for (const group of groups) {
       const supertable = supertableOf(db, group);
       for (const wanted of group.series)
-        sought.push({ wanted, supertable, uid: 0, vgId: 0, failure: undefined });
+        sought.push({
+          wanted,
+          supertable,
+          uid: 0,
+          vgId: 0,
+          failure: undefined,
+          pendingAt: undefined,
+        });
     }
     return sought;
   }
@@ -144,6 +184,20 @@ function passing(calls: readonly Call[], step: (call: Call) => unknown): Call[] 
       return false;
     }
   });
+}
+
+function rejectAll(calls: readonly Call[], error: unknown): void {
+  for (const { reject } of calls) reject(error);
+}
+
+/** The part of a request whose series are pending. */
+function onlyPending(request: SeriesRequest, outcomes: readonly Outcome[]): SeriesRequest {
+  let at = 0;
+  const groups = request.groups.map((group) => {
+    const series = group.series.filter(() => outcomes[at++]!.kind === 'pending');
+    return { ...group, series };
+  });
+  return { ...request, groups: groups.filter(({ series }) => series.length > 0) };
 }
 
 function needsSearch({ wanted, supertable }: Sought): boolean {
@@ -174,12 +228,10 @@ function supertableOf(
   return supertable;
 }
 
-function tablesOf(
-  { tables, views, supertables }: DbState,
-  { series, planned }: Call,
-): SeriesTable[] {
-  return series.map(({ uid, vgId, supertable }, at): SeriesTable => {
+function outcomesOf({ tables, views, supertables }: DbState, { series, planned }: Call): Outcome[] {
+  return series.map(({ uid, vgId, supertable, pendingAt }, at): Outcome => {
     if (uid !== 0) return { kind: 'table', uid, vgId };
+    if (pendingAt !== undefined) return { kind: 'pending', position: pendingAt };
     const name = planned[at]!;
     if (typeof name !== 'string') return name;
     const table = tables.findText(name);

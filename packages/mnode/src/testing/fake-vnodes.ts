@@ -99,6 +99,16 @@ export class FakeVnodes implements VnodeService {
     return { version: ++vnode.version };
   }
 
+  /** Applies the changes at once. */
+  async holdChanges({ vgId, payload }: RequestOf<typeof vnodeCalls.holdChanges>): Promise<void> {
+    await this.write(vgId, 'change', payload);
+  }
+
+  async confirmChanges({ vgId }: { vgId: VgId }): Promise<number> {
+    this.#mayServe();
+    return this.#vnode(vgId).lastChange;
+  }
+
   async tids({ vgId, uids }: RequestOf<typeof vnodeCalls.tids>): Promise<Uint32Array> {
     this.#mayServe();
     const { tables } = this.#vnode(vgId);

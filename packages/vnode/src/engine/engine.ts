@@ -47,6 +47,7 @@ import { DelayedWrites } from './delayed-writes.ts';
 import type { EngineHandlers, EngineMethod } from './engine-calls.ts';
 import { EngineImages } from './engine-images.ts';
 import { EngineMemory } from './engine-memory.ts';
+import { HeldChanges } from './held-changes.ts';
 import { initialMembers } from './initial-members.ts';
 import { FragmentRunner, type RunningFragment, type StreamHead } from './fragment-runner.ts';
 import { WriteBatch } from './write-batch.ts';
@@ -93,6 +94,16 @@ const URGENT_MS = 5;
 const MEMORY_TICK_MS = 20;
 /** How often vnodes are ticked for periodic work. */
 const TICK_MS = 1000;
+
+/**
+ * The calls that leave a vnode's held changes waiting for their rows. The mnode knows which tables
+ * its search for series may miss.
+ */
+const IGNORING_HELD_CHANGES: ReadonlySet<EngineMethod> = new Set([
+  'holdChanges',
+  'confirmChanges',
+  'findSeries',
+]);
 
 /** Dependencies and settings of an `Engine`. */
 export interface EngineServices extends DiskServices {
@@ -173,6 +184,7 @@ export class Engine {
   #isBackgroundParked = false;
   readonly #syncs: SyncTimer;
   readonly #delayed: DelayedWrites;
+  readonly #held: HeldChanges;
   readonly #images: EngineImages;
   readonly #sentStats = new SentStats();
   readonly #handlers: EngineHandlers;
@@ -226,6 +238,11 @@ export class Engine {
       admit: (vnode, bytes) => this.#spaceOf(vnode).admit(bytes),
       find: (vgId) => this.#slots.find(vgId),
       run: (vgId, writes) => this.#runWrites(vgId, writes),
+    });
+    this.#held = new HeldChanges({
+      scheduler: services.scheduler,
+      run: (vgId, writes) => this.#delayed.submit(vgId, writes),
+      endIteration: () => this.drain([]),
     });
     this.#replication = this.#newReplication();
     this.#images = this.#newImages();
@@ -282,6 +299,9 @@ export class Engine {
         this.#withLease(request.vgId, ({ meta }) => findUnlistedTags(meta, request)),
       lastChange: ({ vgId }) => this.#wokenVnode(vgId).meta.lastChange,
       findSeries: (search) => this.#withLease(search.vgId, () => this.#findSeries(search)),
+      holdChanges: ({ vgId, payload }) =>
+        this.#withLease(vgId, (vnode) => this.#held.hold(vnode, payload)),
+      confirmChanges: ({ vgId }) => this.#held.confirm(this.#leaderVnode(vgId)),
       matchTables: (match) => this.#withLease(match.vgId, ({ meta }) => matchTables(meta, match)),
       hasLeftCondition: (query) =>
         this.#withLease(query.vgId, ({ tagHistory }) => tagHistory.hasLeft(query)),
@@ -512,7 +532,7 @@ export class Engine {
   }
 
   #runBatch(batch: WriteBatch): void {
-    for (const [vgId, writes] of batch.byVnode) this.#delayed.submit(vgId, writes);
+    for (const [vgId, writes] of batch.byVnode) this.#held.run(vgId, writes);
     this.#unansweredBatches.push(batch);
     this.#replication.receive(batch.frames);
   }
@@ -640,6 +660,7 @@ export class Engine {
   #read(message: ReadMessage): void {
     const { stream, name, request } = message;
     const { vgId } = request;
+    this.#held.release(vgId);
     const refuse = (why: unknown): void =>
       this.#services.post(
         { kind: 'rows', stream, batches: [], isLast: true, error: toWire(why) },
@@ -693,8 +714,13 @@ export class Engine {
     for (;;) {
       const vnode = this.#leaderVnode(search.vgId);
       const uids = findSeries(vnode.meta, search);
-      if (uids !== undefined) return this.#onceCommitted(vnode, uids);
-      await yieldToEventLoop();
+      if (uids === undefined) {
+        await yieldToEventLoop();
+        continue;
+      }
+      // Rows do not affect the result, and the mnode sends its own changes again if they are lost.
+      const areTagsCommitted = vnode.tagHistory.lastVersion <= vnode.replica.commit;
+      return areTagsCommitted ? uids : this.#onceCommitted(vnode, uids);
     }
   }
 
@@ -726,6 +752,8 @@ export class Engine {
     };
     const fail = (error: unknown): void => post({ kind: 'reply', call, error: toWire(error) }, []);
     try {
+      if (request !== undefined && 'vgId' in request && !IGNORING_HELD_CHANGES.has(method))
+        this.#held.release(request.vgId);
       const handler: EngineHandlers<K>[K] = this.#handlers[method];
       const value = handler(request);
       if (value instanceof Promise) value.then(succeed).catch(fail);
@@ -802,6 +830,7 @@ export class Engine {
    * end.
    */
   #close(): void {
+    this.#held.releaseAll();
     this.#isClosed = true;
     this.#cancelTimer?.();
     this.#cancelMemoryTimer?.();

@@ -198,9 +198,7 @@ export class Meta {
         continue;
       if (change.kind === 'setTag' || change.kind === 'deleteRows') this.checkWritable(change.uid);
       if (change.kind === 'sequence' && change.after !== this.lastChange)
-        throw new TaosError(ErrorCode.TDB_INVALID_ACTION, undefined, {
-          detail: `these changes follow number ${change.after}, and this vnode's last is ${this.lastChange}`,
-        });
+        throw outOfSequence(change.after, this.lastChange);
       if (change.kind === 'putSchema') schemas.set(change.uid, change.schema);
       if (change.kind === 'createTables') {
         const schema = schemas.get(change.schemaUid) ?? this.#schemas.get(change.schemaUid)?.schema;
@@ -539,6 +537,13 @@ function typesByColId(schema: Schema): Uint8Array {
   const types = new Uint8Array(highest + 1);
   for (const { colId, type } of schema.columns) types[colId] = type;
   return types;
+}
+
+/** The error for numbered changes that do not follow this vnode's last one. */
+export function outOfSequence(after: number, lastChange: number): TaosError {
+  return new TaosError(ErrorCode.TDB_INVALID_ACTION, undefined, {
+    detail: `these changes follow number ${after}, and this vnode's last is ${lastChange}`,
+  });
 }
 
 /** The error for an operation on a table that this vnode does not have. */

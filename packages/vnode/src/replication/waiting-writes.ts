@@ -24,6 +24,7 @@ export class WaitingWrites {
   #writes: VnodeWrite[] = [];
   /** Writes that also wait to become final, and whether each has reached its quorum. */
   readonly #unsynced = new Map<VnodeWrite, boolean>();
+  #wantedFinal = 0;
   /**
    * Writes that settled after their batch was answered (`isPosted`). That answer said `LATER` for
    * them, so each needs a response of its own.
@@ -42,6 +43,14 @@ export class WaitingWrites {
   /** Makes a write that was just added also wait until it is final. */
   holdUntilFinal(write: VnodeWrite): void {
     this.#unsynced.set(write, false);
+    this.#wantedFinal = write.version;
+  }
+
+  /** The last version that `holdUntilFinal` has got since the previous call, or 0. */
+  takeWantedFinal(): number {
+    const version = this.#wantedFinal;
+    this.#wantedFinal = 0;
+    return version;
   }
 
   /** Called when a majority has synced all versions up to `upTo`. */
@@ -110,5 +119,6 @@ export class WaitingWrites {
   #settle(write: VnodeWrite): void {
     write.isWaiting = false;
     if (write.isPosted) this.#settled.push(write);
+    else write.onSettled?.();
   }
 }
