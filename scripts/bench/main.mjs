@@ -20,6 +20,7 @@ const SCRIPTS = {
   pipe: 'copying to a second server',
   postgres: "PostgreSQL's protocol beside REST and PostgreSQL",
   'replicated-ingest': 'three replicas beside one',
+  'safe-writers': "TDnode's own writers, with and without waiting for the disk",
   'scale-out': 'short requests on three hosts; one host grows to six under load',
   series: 'many series by remote write, beside VictoriaMetrics',
   'short-cluster': 'CPU time of short requests in a cluster',
