@@ -263,6 +263,12 @@ export {
   daysAhead,
   syncIntervalMs,
   syncsEachWrite,
+  acknowledgesUncommitted,
+  usualFsync,
+  SAFE_QUORUM,
+  SAFE_REPLICA,
+  SYNCED_WAL,
+  UNSYNCED_WAL,
   updateOf,
   type DbOptions,
 } from './types/db-options.ts';

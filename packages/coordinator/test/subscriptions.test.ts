@@ -184,7 +184,7 @@ test('rows have the columns that their table has when they are read', async () =
 });
 
 test('a group resumes after its commit, through a flush and a power failure', async () => {
-  const { server, fs, clock, now } = await start();
+  const { server, fs, clock, now } = await start('wal 1');
   await server.sql('create topic t as select v from m');
   await server.sql(`insert into a (ts, v) values (${now}, 1)`);
   const consumer = await consume(server);

@@ -11,6 +11,8 @@ export interface MnodeConfig {
   readonly dbDefaults: DbOptions;
   /** Whether these defaults rise to the safe values where the cluster is large enough. */
   readonly raisesDefaults: { readonly replica: boolean; readonly quorum: boolean };
+  /** Whether a statement that sets `wal` and no `fsync` gets the usual `fsync` of that level. */
+  readonly fsyncFollowsWal: boolean;
   readonly cluster: ClusterParameters;
   /** taos.cfg `adjustMaster`: whether to spread leaders evenly. */
   readonly adjustMaster: boolean;
@@ -59,6 +61,7 @@ export const defaultMnodeConfig: MnodeConfig = {
   },
   dbDefaults: defaultDbOptions(),
   raisesDefaults: { replica: false, quorum: false },
+  fsyncFollowsWal: true,
   cluster: defaultParameters,
   adjustMaster: true,
   autoSplit: true,

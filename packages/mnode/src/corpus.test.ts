@@ -3,6 +3,7 @@
  * fake vnodes, skipping statements on rows, and uses the conformance suite's comparison.
  */
 import { readFileSync, readdirSync } from 'node:fs';
+import { UNSYNCED_WAL } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { compare, readJsonl, sqlOf } from '../../../conformance/lib.mjs';
@@ -41,7 +42,8 @@ const rowDependent = new Set(['autocreate.jsonl']);
 function configOf(header: { readonly config: Partial<MnodeConfig['placement']> }): MnodeConfig {
   return {
     ...defaultMnodeConfig,
-    dbDefaults: { ...defaultMnodeConfig.dbDefaults, update: 0 },
+    dbDefaults: { ...defaultMnodeConfig.dbDefaults, ...UNSYNCED_WAL, update: 0 },
+    fsyncFollowsWal: false,
     placement: { ...defaultMnodeConfig.placement, ...header.config },
   };
 }

@@ -1,11 +1,9 @@
 /** Inflicts the failures that `show cluster risks` judges, and finds out what they have cost. */
-import { silentLogger } from '@tdnode/common';
-import { ClusterSecret } from '@tdnode/rpc';
 import { SOUND_LINK, startCluster, type LocalCluster, type LocalDnode } from '@tdnode/testcluster';
-import { MemoryFileSystem, endPoint, objectsOf, sql, until } from '@tdnode/testkit';
-import { expect, onTestFinished } from 'vitest';
+import { endPoint, objectsOf, sql, until } from '@tdnode/testkit';
+import { expect } from 'vitest';
 import { prepareTakeOver, scheduleTakeOver } from '../../dnode/src/take-over/take-over.ts';
-import { startArbitrator } from '../../tarbitrator/src/service.ts';
+import { addArbitrator } from './local-arbitrator.ts';
 
 /** From best to worst. */
 const OUTCOMES = ['ok', 'outage', 'loses_newest', 'loses_all'] as const;
@@ -188,24 +186,4 @@ async function takeOver(heir: LocalDnode, lost: LocalDnode): Promise<void> {
   await heir.stop();
   scheduleTakeOver(heir.fs, prepare());
   await heir.start();
-}
-
-async function addArbitrator(cluster: LocalCluster): Promise<void> {
-  const fs = new MemoryFileSystem();
-  const arbitrator = await startArbitrator({
-    fs,
-    dataDir: '/votes',
-    endPoint: 'localhost:6042',
-    listenHost: '127.0.0.1',
-    port: 0,
-    secret: new ClusterSecret({ fs, file: '/votes/secret.json', preset: '', isMember: false }),
-    version: 'test',
-    electionTimeoutMs: 1000,
-    tls: undefined,
-    logger: silentLogger,
-    clock: cluster.clock,
-  });
-  onTestFinished(() => arbitrator.close());
-  await cluster.connectTo(arbitrator.port);
-  await sql(cluster.first, `alter cluster arbitrator 'localhost:${arbitrator.port}'`);
 }

@@ -1,8 +1,9 @@
 /** `show cluster risks` on a running cluster: its remedies, and how it follows the cluster's state. */
 import { startCluster, type LocalCluster, type LocalDnode } from '@tdnode/testcluster';
-import { objectsOf, sql, until } from '@tdnode/testkit';
+import { USERS_DEFAULTS, objectsOf, sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { MIB, startOnDisks } from '../../dnode/test/small-disks.ts';
+import { addArbitrator } from './local-arbitrator.ts';
 
 type Row = Record<string, unknown>;
 
@@ -26,7 +27,7 @@ function untilRisks({ first }: LocalCluster, expected: Record<string, Row>): Pro
 test('the remedies end the risks, whatever the database is called', async () => {
   const cluster = await startCluster({ settings: { numOfMnodes: 1 } });
   const { first } = cluster;
-  await create(first, '`My select`');
+  await create(first, '`My select`', 'wal 1');
   const losses = async (): Promise<Row[]> => {
     const { host, disk, power } = await risksOf(first, 'My select');
     return [host!, disk!, power!];
@@ -65,6 +66,31 @@ test('the remedies end the risks, whatever the database is called', async () => 
       { status: 'ok' },
     ]),
   );
+});
+
+test("a default cluster risks nothing in a power cut, and the monitor's samples do not count", async () => {
+  const settings = { ...USERS_DEFAULTS, numOfMnodes: 3, monitor: 1 };
+  const cluster = await startCluster({ dnodes: 3, settings });
+  const { first } = cluster;
+  await create(first, 'd');
+  const safe = { host: { status: 'ok' }, disk: { status: 'ok' }, power: { status: 'ok' } };
+  await untilRisks(cluster, safe);
+  await until(async () => expect(await risksOf(first, 'log')).toMatchObject(safe));
+  expect(await objectsOf(first, 'show databases')).toContainEqual(
+    expect.objectContaining({ name: 'log', wallevel: 1, fsync: 3000 }),
+  );
+});
+
+test('two replicas with an arbitrator are mended by syncs, and need no third', async () => {
+  const cluster = await startCluster({ dnodes: 2, settings: { numOfMnodes: 2 } });
+  await addArbitrator(cluster);
+  await create(cluster.first, 'd', 'replica 2 wal 1');
+  const remedy = 'alter database d wal 2 fsync 0';
+  const loss = { status: 'loses_newest', remedy, needs: '' };
+  await untilRisks(cluster, { host: loss, disk: loss, power: loss });
+  await sql(cluster.first, remedy);
+  const ok = { status: 'ok' };
+  await untilRisks(cluster, { host: ok, disk: ok, power: ok });
 });
 
 test('zones are judged if there are any, and a zone that is safe to lose names the rows at risk', async () => {

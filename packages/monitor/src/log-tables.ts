@@ -39,7 +39,8 @@ const US_PER_MS = 1000;
 /** Returns the idempotent statements that create the database and its tables. */
 export function schemaStatements({ dnodeId, endPoint }: Writer): string[] {
   return [
-    "create database if not exists log replica 1 days 10 keep 30 cache 3 blocks 3 precision 'us'",
+    // The newest samples are not worth a sync each, which would keep an idle disk busy.
+    "create database if not exists log replica 1 days 10 keep 30 cache 3 blocks 3 wal 1 fsync 3000 precision 'us'",
     'create table if not exists log.dn (ts timestamp, cpu_taosd float, cpu_system float, cpu_cores int, ' +
       'mem_taosd float, mem_system float, mem_total int, disk_used float, disk_total int, band_speed float, ' +
       'io_read float, io_write float, req_http int, req_select int, req_insert int) ' +

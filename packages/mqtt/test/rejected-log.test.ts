@@ -1,7 +1,7 @@
 /** What the log of rejected messages keeps, and what a replay or a discard removes from it. */
 import type { TransferDefinition } from '@tdnode/contracts';
 import { openWithTables } from '@tdnode/testcluster';
-import { ManualClock } from '@tdnode/testkit';
+import { ManualClock, until } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
 import { partsOf, readParts, sizeOf } from '../src/rejected/kept-message.ts';
 import { LogTables } from '../src/rejected/log-tables.ts';
@@ -55,6 +55,16 @@ test('the room is filled to its last byte, and later messages count as lost', as
   await add(await open('room', 2 * sizeOf(rejection('a').message)), 'a', 'b', 'c');
   expect(await kept('room')).toEqual(['a', 'b']);
   expect((await open('room')).tally).toMatchObject({ unresolved: 3, kept: 2 });
+});
+
+test('the log syncs each write, also if it was created without', async () => {
+  const options = async () =>
+    (await server.coordinator.catalog('root').requireDatabase('mqtt_log')).options;
+  await tablesOf('synced').prepare();
+  expect(await options()).toMatchObject({ walLevel: 2, fsync: 0 });
+  await server.sql('alter database mqtt_log wal 1 fsync 3000');
+  await tablesOf('synced').prepare();
+  await until(async () => expect(await options()).toMatchObject({ walLevel: 2, fsync: 0 }));
 });
 
 test('the start of a larger message is not kept as if it were whole', async () => {

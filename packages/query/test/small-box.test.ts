@@ -41,7 +41,7 @@ test('a host that follows the page has a size limit, a rollup and a backup', asy
     expect(statuses).toMatchObject({
       host: 'outage',
       disk: 'loses_all',
-      power: 'loses_newest',
+      power: 'ok',
       backup: 'ok',
     });
   });

@@ -79,5 +79,9 @@ function drawStyle(kind: MachineKind, size: number, random: Random): Guarantees 
     return { quorum: 'majority', applyOn: 'committed', durability };
   const quorums = size > 3 ? [1] : [1, 2, 2, 3];
   const quorum = quorums[Math.floor(random.next() * quorums.length)]!;
+  // A synced database has `quorum 1` only with three replicas; with fewer, it needs a majority.
+  const hasFewReplicas = kind === 'vnode' && size < 3;
+  if (hasFewReplicas && quorum === 1 && durability === 'synced')
+    return { quorum: 'majority', applyOn: 'persisted', durability };
   return { quorum, applyOn: 'persisted', durability };
 }

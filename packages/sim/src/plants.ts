@@ -18,6 +18,11 @@ const PLANTED = {
     from: 'const { syncedVersion } = log;',
     to: 'const syncedVersion = log.lastVersion;',
   },
+  'two synced replicas acknowledge before the commit': {
+    file: 'vnode/src/replication/open-replica.ts',
+    from: "needsMajority ? 'majority' : options.quorum",
+    to: 'options.quorum',
+  },
   "the lease counts from a response's arrival": {
     file: 'sync/src/core/peer-lease.ts',
     from: 'this.#extend(pledge.sentTick +',

@@ -78,7 +78,8 @@ export class VnodeProcess implements SimProcess {
     this.#now = () => clock.monotonic();
     const { quorum, durability } = style;
     const options = {
-      quorum: quorum === 'majority' ? 2 : quorum,
+      // The vnode derives the style's quorum from these options. Its members do not follow them.
+      ...(quorum === 'majority' ? { replica: 2, quorum: 1 } : { replica: 3, quorum }),
       update: 1,
       cache: CACHES_MIB[Math.floor(random.next() * CACHES_MIB.length)]!,
       ...(durability === 'synced'

@@ -17,7 +17,7 @@ test.each([1, 2, 3, 4, 5, 6])(
     const clock = new ManualClock();
     let { server, fs } = await (seed > 3 ? openWithTables : openWithTables)(
       clock,
-      `update ${seed % 2}`,
+      `update ${seed % 2} wal 1`,
     );
     const begin = clock.now();
     await server.sql(

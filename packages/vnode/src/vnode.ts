@@ -40,7 +40,7 @@ import { TagHistory } from './permitted-tables.ts';
 import { RecentWrites } from './recent-writes.ts';
 import { replayWrite } from './replay-record.ts';
 import { finishInstall, stagingFolder } from './replication/install.ts';
-import { durabilityOf, openReplica, type ReplicationServices } from './replication/open-replica.ts';
+import { guaranteesOf, openReplica, type ReplicationServices } from './replication/open-replica.ts';
 import { replicationStats } from './replication/stats.ts';
 import { WaitingWrites } from './replication/waiting-writes.ts';
 import { Remover } from './retention/remover.ts';
@@ -255,10 +255,7 @@ export class Vnode {
     this.retention.optionsChanged();
     this.#tableStates.optionsChanged();
     this.remover.reset();
-    this.replica.setOptions({
-      quorum: config.options.quorum,
-      durability: durabilityOf(config.options),
-    });
+    this.replica.setOptions(guaranteesOf(config.options));
   }
 
   /** Applies one WAL record to memory. */

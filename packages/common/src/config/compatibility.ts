@@ -2,6 +2,7 @@
  * What each value of `compatibleWith` means, and what sets dialect 3.3 apart outside of selects.
  * The package `query` has the rules of selects, in `dialect/`.
  */
+import { SYNCED_WAL, UNSYNCED_WAL } from '../types/db-options.ts';
 import { SCHEMALESS_TIME } from '../types/schema-limits.ts';
 import { parseSqlDialect, type SqlDialect } from '../types/sql-dialect.ts';
 import type { Config } from './parameters.ts';
@@ -14,6 +15,10 @@ export interface Compatibility {
   readonly restfulRowLimit: number;
   readonly newUserPrivilege: string;
   readonly update: number;
+  readonly walLevel: number;
+  readonly fsync: number;
+  /** Unless `fsync` is set, it is the usual one of the WAL level, so that `wal 2` syncs each write. */
+  readonly fsyncFollowsWal: boolean;
   /**
    * Unless `replica` and `quorum` are set, a new database has three replicas if there are dnodes
    * for them, and three replicas have `quorum 2`.
@@ -52,6 +57,8 @@ export const TDENGINE_2: Compatibility = {
   restfulRowLimit: 0,
   newUserPrivilege: 'none',
   update: 2,
+  ...SYNCED_WAL,
+  fsyncFollowsWal: true,
   replicatesByDefault: true,
   followsLatestUse: false,
   assumesDrivers: false,
@@ -69,6 +76,8 @@ const TDENGINE_2_1: Compatibility = {
   restfulRowLimit: 10_240,
   newUserPrivilege: 'write',
   update: 0,
+  ...UNSYNCED_WAL,
+  fsyncFollowsWal: false,
   replicatesByDefault: false,
   followsLatestUse: true,
 };
@@ -111,6 +120,8 @@ export const COMPATIBLE_DEFAULTS = [
   'restfulRowLimit',
   'newUserPrivilege',
   'update',
+  'walLevel',
+  'fsync',
 ] as const satisfies readonly (keyof Compatibility)[];
 
 /** The dialect of a request that names none, and whose user has none. */

@@ -13,6 +13,7 @@
  * also returned as a list, and remotes (remotes.ts), whose lines accumulate.
  */
 import { TextEncodingError, decodeLossily } from '../text/decode.ts';
+import { usualFsync } from '../types/db-options.ts';
 import { COMPATIBLE_DEFAULTS, compatibilityOf } from './compatibility.ts';
 import type { HostDefaults } from './host.ts';
 import { splitLine, splitPlainLine, type ConfigLine } from './line.ts';
@@ -231,6 +232,8 @@ function deriveFromOthers(values: Values, set: ReadonlySet<string>): void {
   for (const name of unsetNames(set)) values[name] = parameters[name].default;
   const compatibility = compatibilityOf(values.compatibleWith);
   for (const name of COMPATIBLE_DEFAULTS) if (!set.has(name)) values[name] = compatibility[name];
+  if (compatibility.fsyncFollowsWal && !set.has('fsync'))
+    values.fsync = usualFsync(Number(values.walLevel));
   if (set.has('restfulRowLimit') && !set.has('restfulDriverRowLimit'))
     values.restfulDriverRowLimit = values.restfulRowLimit;
 }

@@ -3,7 +3,7 @@
  * of taos.cfg, restores, taosdump and the reference follow from this table. A new option needs a row
  * here, and its place in the two encodings of `DbOptions`, for which the compiler asks.
  */
-import type { DbOptions } from './db-options.ts';
+import { SYNCED_WAL, type DbOptions } from './db-options.ts';
 import { SqlType } from './sql-type.ts';
 
 /** The longest retention, in days. */
@@ -103,7 +103,7 @@ const table = [
       default: '1; [2 with three replicas](#the-quorum-follows-the-replicas)',
       range: '1–2, ≤ `replica`',
       meaning:
-        'replicas that hold a write before it is acknowledged; 1 can lose the newest writes in a failover',
+        'replicas that hold a write before it is acknowledged; with `replica 3` or unsynced writes, 1 [can lose the newest](../operate/durability.md#weaker-options) in a failover',
     },
   },
   {
@@ -193,7 +193,7 @@ const table = [
     syntax: 'integer',
     field: 'walLevel',
     range: [0, 2],
-    default: 1,
+    default: SYNCED_WAL.walLevel,
     isAlterable: true,
     printed: 'in dialect 3',
     column: { name: 'wallevel', type: SqlType.TINYINT },
@@ -208,12 +208,15 @@ const table = [
     syntax: 'integer',
     field: 'fsync',
     range: [0, 180_000],
-    default: 3000,
+    default: SYNCED_WAL.fsync,
     isAlterable: true,
     printed: 'in dialect 3',
     column: { name: 'fsync', type: SqlType.INT },
     clientName: 'fsyncPeriod',
-    doc: { meaning: 'ms between WAL syncs; 0 with `wal 1` means 1000' },
+    doc: {
+      default: '0; [3000 with `wal 1`](#fsync-follows-wal)',
+      meaning: 'ms between WAL syncs; 0 with `wal 1` means 1000',
+    },
   },
   {
     name: 'comp',

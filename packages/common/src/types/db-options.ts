@@ -62,6 +62,17 @@ export function updateOf(options: Pick<DbOptions, 'update' | 'alteredUpdate'>): 
   return options.alteredUpdate ?? options.update;
 }
 
+/** The options with which each write is synced before it is acknowledged. */
+export const SYNCED_WAL = { walLevel: 2, fsync: 0 } as const;
+
+/** TDengine's defaults, with which a power failure loses the writes of the last three seconds. */
+export const UNSYNCED_WAL = { walLevel: 1, fsync: 3000 } as const;
+
+/** The `fsync` that goes with a WAL level, unless someone has chosen another. */
+export function usualFsync(walLevel: number): number {
+  return walLevel === SYNCED_WAL.walLevel ? SYNCED_WAL.fsync : UNSYNCED_WAL.fsync;
+}
+
 /** The sync interval of `fsync 0` without `walLevel 2`. */
 const BACKGROUND_SYNC_MS = 1000;
 
@@ -75,5 +86,25 @@ export function syncsEachWrite({
   walLevel,
   fsync,
 }: Pick<DbOptions, 'walLevel' | 'fsync'>): boolean {
-  return walLevel === 2 && fsync === 0;
+  return walLevel === SYNCED_WAL.walLevel && fsync === SYNCED_WAL.fsync;
+}
+
+/** The fewest replicas of which a majority remains if one fails. */
+export const SAFE_REPLICA = 3;
+
+/** The quorum with which `SAFE_REPLICA` replicas lose neither rows nor service with any one host. */
+export const SAFE_QUORUM = 2;
+
+/**
+ * Whether a leader may acknowledge a write before it is committed, so that a failover can lose it.
+ *
+ * Fewer than three replicas have `quorum 1` in order to go on with one. That is no consent to a loss,
+ * and their commit needs only one replica too, once the other has failed. So if they sync each write,
+ * they wait for the commit.
+ */
+export function acknowledgesUncommitted(
+  options: Pick<DbOptions, 'replica' | 'quorum' | 'walLevel' | 'fsync'>,
+): boolean {
+  if (options.quorum > 1) return false;
+  return options.replica >= SAFE_REPLICA || !syncsEachWrite(options);
 }

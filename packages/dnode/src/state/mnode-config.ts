@@ -11,7 +11,7 @@ export function mnodeFolder({ dataDir }: Config): string {
 /** Extracts the mnode's parameters from the configuration and converts their units. */
 export function mnodeConfig(config: Config, remotes = new ReloadableRemotes(config)): MnodeConfig {
   const password = process.env['TDNODE_ROOT_PASSWORD'] ?? '';
-  const { replicatesByDefault } = compatibilityOf(config.compatibleWith);
+  const { replicatesByDefault, fsyncFollowsWal } = compatibilityOf(config.compatibleWith);
   return {
     placement: {
       maxVgroupsPerDb: config.maxVgroupsPerDb,
@@ -24,6 +24,7 @@ export function mnodeConfig(config: Config, remotes = new ReloadableRemotes(conf
       replica: replicatesByDefault && config.unset.includes('replica'),
       quorum: replicatesByDefault && config.unset.includes('quorum'),
     },
+    fsyncFollowsWal: fsyncFollowsWal && config.unset.includes('fsync'),
     cluster: {
       numOfMnodes: config.numOfMnodes,
       balance: config.balance,

@@ -28,6 +28,8 @@ const FORMER_DEFAULTS: ReadonlyMap<string, string> = new Map([
   ['newUserPrivilege', 'write'],
   ['update', '0'],
   ['quorum', '1'],
+  ['walLevel', '1'],
+  ['fsync', '3000'],
 ]);
 
 /**

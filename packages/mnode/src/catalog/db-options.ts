@@ -8,13 +8,17 @@ import {
   DB_OPTIONS,
   ErrorCode,
   KEEP_MAX,
+  SAFE_QUORUM,
+  SAFE_REPLICA,
   TaosError,
   findDbOption,
   invalidOperation,
   readAmount,
+  syncsEachWrite,
   syntaxError,
   traitsOf,
   updateOf,
+  usualFsync,
   type DbOption,
   type DbOptions,
   type Precision,
@@ -23,10 +27,6 @@ import {
 } from '@tdnode/common';
 import type { Option } from '@tdnode/sql';
 import type { MnodeConfig } from '../config.ts';
-
-/** With these options, a database loses neither rows nor service with any one host. */
-export const SAFE_REPLICA = 3;
-export const SAFE_QUORUM = 2;
 
 /**
  * The value of `update` with which a row with a duplicate timestamp overwrites only the columns
@@ -40,7 +40,10 @@ type Changes = Partial<Mutable<DbOptions>>;
 
 /** What decides the options that a statement omits. */
 export interface OptionDefaults {
-  readonly config: Pick<MnodeConfig, 'dbDefaults' | 'raisesDefaults'>;
+  readonly config: Pick<
+    MnodeConfig,
+    'dbDefaults' | 'raisesDefaults' | 'fsyncFollowsWal' | 'cluster'
+  >;
   readonly dialect: SqlDialect;
 }
 
@@ -61,6 +64,7 @@ export function newOptions(
   if (dialect !== 2) changes.update ??= MERGE_UPDATES;
   if (traitsOf(dialect).acceptsAnyFuture) changes.future ??= findDbOption('future')!.range![1];
   changes.quorum ??= impliedQuorum(changes.replica, configured, defaults);
+  changes.fsync ??= impliedFsync(changes.walLevel, configured, defaults);
   // A partition cannot be longer than the retention.
   changes.days ??= Math.min(configured.days, (changes.keep ?? configured.keep)[0]);
   const options = changed(configured, changes);
@@ -94,9 +98,12 @@ export function changeOptions(
   const changes = readOptions(written, true);
   return (before, dnodes) => {
     if (changes.walLevel === 0) delete changes.walLevel;
+    changes.fsync ??= impliedFsync(changes.walLevel, before, defaults);
     if (changes.keep !== undefined) changes.keep = withoutTiers(changes.keep);
-    if (changes.replica !== undefined)
-      changes.quorum ??= impliedQuorum(changes.replica, before, defaults);
+    if (changes.replica !== undefined) {
+      const isPair = becomesArbitratedPair(before, changed(before, changes), defaults);
+      changes.quorum ??= isPair ? 1 : impliedQuorum(changes.replica, before, defaults);
+    }
     // Stored duplicates are resolved when they are read, so the stores' `update` must stay.
     const alteredUpdate = changes.update ?? updateOf(before);
     const after = changed(before, { ...changes, update: before.update, alteredUpdate });
@@ -125,6 +132,33 @@ function impliedQuorum(
   if (replica < SAFE_REPLICA) return Math.min(before.quorum, replica);
   if (dialect !== 2 || config.raisesDefaults.quorum) return SAFE_QUORUM;
   return Math.max(before.quorum, config.dbDefaults.quorum);
+}
+
+/**
+ * Whether three replicas become two that lose nothing in a failover at `quorum 1`. They had
+ * `quorum 2` by default, and with it, two could not go on with one.
+ */
+function becomesArbitratedPair(
+  before: DbOptions,
+  after: DbOptions,
+  { config }: OptionDefaults,
+): boolean {
+  const hasArbitrator = config.cluster.arbitrator !== '';
+  const losesThird = before.replica === SAFE_REPLICA && after.replica === SAFE_REPLICA - 1;
+  return losesThird && hasArbitrator && config.raisesDefaults.quorum && syncsEachWrite(after);
+}
+
+/**
+ * Returns the `fsync` of a statement that names none. It follows the WAL level, so `wal 2` syncs
+ * each write and `wal 1` syncs rarely. A value that someone has chosen stays.
+ */
+function impliedFsync(
+  walLevel: number | undefined,
+  before: DbOptions,
+  { config }: OptionDefaults,
+): number {
+  const isChosen = !config.fsyncFollowsWal || before.fsync !== usualFsync(before.walLevel);
+  return walLevel === undefined || isChosen ? before.fsync : usualFsync(walLevel);
 }
 
 function checkBlockRows({ minRows, maxRows }: DbOptions): void {

@@ -2,12 +2,12 @@
  * The warning for databases that would not outlast the loss of a host, although the cluster has
  * become large enough. It names the statements that make them safe.
  */
+import { SAFE_QUORUM, SAFE_REPLICA } from '@tdnode/common';
 import type { AdminResult } from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
 import { followsMnodes } from '../cluster/monitor-replicas.ts';
 import { maxReplicas } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
-import { SAFE_QUORUM, SAFE_REPLICA } from './db-options.ts';
 
 /** A warning must fit in an HTTP header, also if its names are percent-encoded. */
 const NAMED_DATABASES_MAX = 8;

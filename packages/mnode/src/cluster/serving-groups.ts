@@ -1,4 +1,5 @@
 /** The replica groups that clients use, and the failures that they may have to outlast. */
+import { acknowledgesUncommitted } from '@tdnode/common';
 import type { Context } from '../context.ts';
 import { shownRoleOf } from '../feed/log-filler.ts';
 import { isHidden } from '../sdb/db-state.ts';
@@ -16,6 +17,8 @@ export interface ServingGroup extends ReplicaGroup {
   readonly online: readonly number[];
   /** The voters whose files are not known to be missing or damaged. */
   readonly intact: readonly number[];
+  /** Whether the leader acknowledges only committed writes, which every later leader has. */
+  readonly awaitsCommit: boolean;
 }
 
 /** The mnodes come last. A replica that lacks the WAL which clients still read is not in sync. */
@@ -32,14 +35,15 @@ export function servingGroups(context: Context): ServingGroup[] {
       const intact = undamaged.filter(
         (id) => id === cluster.self || !cluster.liveness.lacks(id, vgId),
       );
-      return [{ ...group, db: undefined, online, intact }];
+      return [{ ...group, db: undefined, online, intact, awaitsCommit: true }];
     }
     const { db, vgroup } = place;
     if (isHidden(vgroup)) return [];
     const inSync = group.inSync.filter((id) => shownRoleOf(context, place, id) !== 'syncing');
     const online = voters.filter((id) => roleOf(cluster, vgroup, id) !== 'offline');
     const intact = undamaged.filter((id) => !isMissing(cluster, vgroup, id));
-    return [{ ...group, db: db.name, inSync, online, intact }];
+    const awaitsCommit = !acknowledgesUncommitted(db.options);
+    return [{ ...group, db: db.name, inSync, online, intact, awaitsCommit }];
   });
 }
 

@@ -1,5 +1,5 @@
 /** Gathers the facts for each database, and has them judged. All that shows risks gets them here. */
-import { MONITOR_DATABASE } from '../cluster/monitor-replicas.ts';
+import { MONITOR_DATABASE, isMonitorDatabase } from '../cluster/monitor-replicas.ts';
 import {
   arbitratorOf,
   dnodesByZone,
@@ -78,8 +78,16 @@ export function databaseRisks(
   const databases = shownDatabases(state).toSorted(
     (a, b) => Number(a.name === MONITOR_DATABASE) - Number(b.name === MONITOR_DATABASE),
   );
-  return databases.flatMap(({ name: db, options }) => {
-    const facts = { ...surroundings, db, options, vgroups: vgroupsByDb.get(db) ?? [] };
+  return databases.flatMap((database) => {
+    const { name: db, options } = database;
+    const vgroups = vgroupsByDb.get(db) ?? [];
+    const facts = {
+      ...surroundings,
+      db,
+      options,
+      vgroups,
+      holdsSamples: isMonitorDatabase(database),
+    };
     return kinds.map((risk) => ({ db, risk, ...verdictOf(risk, facts) }));
   });
 }

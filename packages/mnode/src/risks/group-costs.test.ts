@@ -4,7 +4,7 @@ import type { ServingGroup } from '../cluster/serving-groups.ts';
 import { diskCosts, outageCosts } from './group-costs.ts';
 
 /** A letter for each dnode from 1 on: leader, in sync, behind, offline, or without its files. */
-function groupOf(replicas: string, quorum: number): ServingGroup {
+function groupOf(replicas: string, quorum: number, awaitsCommit = quorum > 1): ServingGroup {
   const having = (states: string): number[] =>
     [...replicas].flatMap((state, at) => (states.includes(state) ? [at + 1] : []));
   const voters = having('LSBOW');
@@ -12,6 +12,7 @@ function groupOf(replicas: string, quorum: number): ServingGroup {
     vgId: 2,
     db: 'd',
     quorum,
+    awaitsCommit,
     voters,
     replicas: voters,
     leader: having('L')[0],
@@ -41,6 +42,21 @@ test.each([
   expect(outageCosts(group, outage)[0]?.cost).toBe(host);
   expect(diskCosts(group, 1, 'none')[0]?.cost).toBe(disk);
 });
+
+test.each([
+  ['LS', undefined, undefined],
+  ['LB', 'outage', 'loses_newest'],
+  ['LO', 'outage', 'loses_newest'],
+  ['LSS', undefined, undefined],
+])(
+  '%s with an arbitrator, awaiting commits: host 1 costs %s, its disk %s',
+  (replicas, host, disk) => {
+    const group = groupOf(replicas, 1, true);
+    const outage = { dnodeIds: [1], isPlanned: false, arbitrator: 'online' } as const;
+    expect(outageCosts(group, outage)[0]?.cost).toBe(host);
+    expect(diskCosts(group, 1, 'online')[0]?.cost).toBe(disk);
+  },
+);
 
 test('an arbitrator elects no follower that is out of sync, so its host loses no rows', () => {
   const outage = { dnodeIds: [1], isPlanned: false, arbitrator: 'online' } as const;

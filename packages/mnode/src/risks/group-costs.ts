@@ -56,7 +56,7 @@ export function restartCosts(group: ServingGroup, arbitrator: Outage['arbitrator
 
 /** Whether the dnodes that remain could elect a leader that lacks an acknowledged write. */
 function mayElectWithoutRows(group: ServingGroup, { dnodeIds, arbitrator }: Outage): boolean {
-  if (!acknowledgesAlone(group)) return false;
+  if (group.awaitsCommit || !acknowledgesAlone(group)) return false;
   const { voters, online, inSync } = group;
   const isLeft = (id: number): boolean => !dnodeIds.includes(id);
   // An arbitrator votes only for a replica that is in sync.
@@ -65,8 +65,11 @@ function mayElectWithoutRows(group: ServingGroup, { dnodeIds, arbitrator }: Outa
 }
 
 /** Whether the leader acknowledges a write that no other replica has yet. */
-function acknowledgesAlone({ vgId, quorum, voters, online }: ServingGroup): boolean {
+function acknowledgesAlone(group: ServingGroup): boolean {
+  const { vgId, quorum, voters, online, inSync, leader } = group;
   if (vgId === MNODE_VGID || quorum > 1) return false;
+  // The leader of a pair waits for the other replica as long as that keeps up.
+  if (group.awaitsCommit) return voters.length <= PAIR && inSync.every((id) => id === leader);
   // With a voter down, a larger group waits for its majority. The leader of a pair goes on alone.
   return voters.length <= PAIR || online.length === voters.length;
 }

@@ -1,7 +1,6 @@
 /** Judges what a lost host, zone or disk, and a power cut, would cost a database now. Pure. */
-import { syncIntervalMs, syncsEachWrite, type DbOptions } from '@tdnode/common';
+import { SAFE_REPLICA, syncIntervalMs, syncsEachWrite, type DbOptions } from '@tdnode/common';
 import { printName } from '@tdnode/sql';
-import { SAFE_REPLICA } from '../catalog/db-options.ts';
 import type { ServingGroup } from '../cluster/serving-groups.ts';
 import type { Outage } from '../cluster/survival.ts';
 import { diskCosts, outageCosts, restartCosts, type GroupCost } from './group-costs.ts';
@@ -13,6 +12,8 @@ export interface LossFacts {
   readonly db: string;
   readonly options: Pick<DbOptions, 'replica' | 'quorum' | 'walLevel' | 'fsync'>;
   readonly vgroups: readonly ServingGroup[];
+  /** It is the monitor's database, which can do without its newest rows. */
+  readonly holdsSamples: boolean;
   /** The mnodes. No statement runs without them, so their risks count for every database. */
   readonly mnodes: ServingGroup;
   readonly numOfMnodes: number;
@@ -31,6 +32,8 @@ export interface Zone {
   readonly name: string;
   readonly dnodeIds: readonly number[];
 }
+
+const SYNCED_OPTIONS = ['wal 2', 'fsync 0'];
 
 /** Judges the worst case of one dnode being down or cut off. */
 export function hostVerdict(facts: LossFacts): Verdict {
@@ -70,27 +73,27 @@ export function diskVerdict(facts: LossFacts): Verdict {
  * Judges the case that all hosts lose power at once, and then return. The mnodes sync every change.
  */
 export function powerVerdict(facts: LossFacts): Verdict {
-  const { db, options, vgroups, arbitrator, hosts } = facts;
+  const { db, options, vgroups, arbitrator } = facts;
   const isSynced = syncsEachWrite(options);
   const [election] = vgroups.flatMap((group) => restartCosts(group, arbitrator));
   if (isSynced && election === undefined)
     return { status: 'ok', detail: 'each write is synced before it is acknowledged' };
+  if (facts.holdsSamples)
+    return { status: 'ok', detail: "only the monitor's newest samples may be lost" };
 
-  const forSync = isSynced ? [] : ['wal 2', 'fsync 0'];
-  // Once all writes are synced, an election could still lose those that only the leader has.
-  const forElection = election === undefined ? [] : lackingOptions(options);
-  const addsReplicas = election !== undefined && options.replica < SAFE_REPLICA;
-  const mend = {
-    remedy: alterStatement(db, [...forElection, ...forSync]),
-    needs: addsReplicas ? lackingDnodes(election.group, hosts) : undefined,
-  };
+  const forSync = isSynced ? [] : SYNCED_OPTIONS;
+  // Once all writes are synced, an election among three could still lose those that only the leader
+  // has. Fewer replicas then wait for the commit.
+  const needsQuorum = election !== undefined && options.replica >= SAFE_REPLICA;
+  const forElection = needsQuorum ? lackingOptions(options) : [];
+  const remedy = alterStatement(db, [...forElection, ...forSync]);
   if (isSynced) {
     const detail = `if its leader is the last to return, ${election!.reason}`;
-    return { status: 'loses_newest', detail, ...mend };
+    return { status: 'loses_newest', detail, remedy };
   }
   const seconds = syncIntervalMs(options) / 1000;
   const detail = `the writes of the last ${seconds} s may not be synced yet`;
-  return { status: 'loses_newest', seconds, detail, ...mend };
+  return { status: 'loses_newest', seconds, detail, remedy };
 }
 
 function groupsOf({ vgroups, mnodes }: LossFacts): ServingGroup[] {
@@ -110,7 +113,11 @@ function verdictOf(
   findings: readonly Finding[],
   failure: 'dnode' | 'zone' | 'disk',
 ): Verdict {
-  const sorted = findings.toSorted((a, b) => COSTS.indexOf(a.cost) - COSTS.indexOf(b.cost));
+  const isHarmless = ({ cost, group }: Finding): boolean =>
+    facts.holdsSamples && cost === 'loses_newest' && group !== facts.mnodes;
+  const sorted = findings
+    .filter((one) => !isHarmless(one))
+    .toSorted((a, b) => COSTS.indexOf(a.cost) - COSTS.indexOf(b.cost));
   const [worst] = sorted;
   if (worst === undefined) return { status: 'ok', detail: `any one ${failure} may be lost` };
 
@@ -124,8 +131,19 @@ function verdictOf(
   const texts = named.map(({ lost, reason }) => `without ${lost}, ${reason}`);
   const vgIds = new Set(sorted.filter((one) => !isOfMnodes(one)).map(({ group }) => group.vgId));
   if (vgIds.size > 1) texts.push(`${vgIds.size} of ${facts.vgroups.length} vgroups are at risk`);
-  const mend = mendOf(facts, worst.group, failure === 'zone');
+  const mend = needsOnlySyncs(facts, sorted)
+    ? { remedy: alterStatement(facts.db, SYNCED_OPTIONS) }
+    : mendOf(facts, worst.group, failure === 'zone');
   return { status: worst.cost, detail: texts.join('; '), ...mend };
+}
+
+/** Two replicas with an arbitrator need no third: once they sync each write, a failover loses none. */
+function needsOnlySyncs({ options, arbitrator }: LossFacts, findings: readonly Finding[]): boolean {
+  const isArbitratedPair = options.replica === SAFE_REPLICA - 1 && arbitrator === 'online';
+  return (
+    isArbitratedPair &&
+    findings.every(({ cost, group }) => cost === 'loses_newest' && !group.awaitsCommit)
+  );
 }
 
 function mendOf(facts: LossFacts, group: ServingGroup, isForZones: boolean): Mend {

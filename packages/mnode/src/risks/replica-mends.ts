@@ -1,7 +1,6 @@
 /** Chooses what makes a vgroup, or the mnodes, outlast the loss of any one host. Pure. */
-import type { DbOptions } from '@tdnode/common';
+import { SAFE_QUORUM, SAFE_REPLICA, type DbOptions } from '@tdnode/common';
 import type { BalanceDnode } from '../balance/eligibility.ts';
-import { SAFE_QUORUM, SAFE_REPLICA } from '../catalog/db-options.ts';
 import type { ServingGroup } from '../cluster/serving-groups.ts';
 
 /** The facts of a dnode that decide whether it can hold a replica. */

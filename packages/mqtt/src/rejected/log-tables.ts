@@ -1,5 +1,13 @@
 import { hash } from 'node:crypto';
-import { ErrorCode, ROOT_USER, TaosError, invalidOperation } from '@tdnode/common';
+import {
+  ErrorCode,
+  ROOT_USER,
+  SAFE_QUORUM,
+  SAFE_REPLICA,
+  TaosError,
+  invalidOperation,
+  syncsEachWrite,
+} from '@tdnode/common';
 import type { TransferDefinition } from '@tdnode/contracts';
 import { readPoints, type Point } from '@tdnode/protocols';
 import { build, printLiteral, printStatement, type Expression } from '@tdnode/sql';
@@ -11,6 +19,8 @@ const DB = 'mqtt_log';
 const SUPERTABLE = 'rejected';
 const COLUMNS = `ts timestamp, mqtt_topic varchar(3072), payload varchar(${2 * EXCERPT_BYTES + 2}), bytes int, reason varchar(4096)`;
 const GENERATED_ID = /^tdnode[\da-f]{17}$/;
+/** The log has the only copy of messages that the broker was told are stored, whatever the defaults are. */
+const SYNCED = 'wal 2 fsync 0';
 
 /** The supertables of `mqtt_log`. See docs/internals/formats/mqtt-log.md. */
 export type LogTable = 'rejected' | 'kept' | 'tally';
@@ -45,9 +55,11 @@ export class LogTables {
     const { replica, quorum } = (await catalog.requireDatabase(this.#source.db)).options;
     if (!(await this.exists('rejected'))) await this.#create(replica, quorum);
     const own = (await catalog.requireDatabase(DB)).options;
-    if (own.replica < replica || own.quorum < quorum)
+    const wantedReplica = Math.max(own.replica, replica);
+    const wantedQuorum = safeQuorum(wantedReplica, Math.max(own.quorum, quorum));
+    if (own.replica < wantedReplica || own.quorum < wantedQuorum || !syncsEachWrite(own))
       await this.#run(
-        `alter database ${DB} replica ${Math.max(own.replica, replica)} quorum ${Math.max(own.quorum, quorum)}`,
+        `alter database ${DB} replica ${wantedReplica} quorum ${wantedQuorum} ${SYNCED}`,
       );
   }
 
@@ -105,7 +117,7 @@ export class LogTables {
   }
 
   async #create(replica: number, quorum: number): Promise<void> {
-    const options = `replica ${replica} quorum ${quorum} days 10 keep 30 cache 1 blocks 6 precision 'us'`;
+    const options = `replica ${replica} quorum ${safeQuorum(replica, quorum)} ${SYNCED} days 10 keep 30 cache 1 blocks 6 precision 'us'`;
     const tag = printLiteral({ form: 'string', text: this.#source.name });
     const createTable = `create table if not exists ${DB}.${this.#names.rejected} using ${DB}.${SUPERTABLE} tags (${tag})`;
     await this.#run(`create database if not exists ${DB} ${options}`);
@@ -126,4 +138,9 @@ export class LogTables {
   async #run(sql: string): Promise<void> {
     await this.#data.execute(Buffer.from(sql), contextOf(ROOT_USER));
   }
+}
+
+/** All sources share the log, so one with `replica 3 quorum 1` must not endanger the messages of the others. */
+function safeQuorum(replica: number, quorum: number): number {
+  return replica < SAFE_REPLICA ? quorum : SAFE_QUORUM;
 }

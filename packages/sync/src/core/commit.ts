@@ -21,8 +21,9 @@
  *   of that leadership transfer may still be elected without the entry.
  * - With quorum ≥ 2, the entry must be persisted on `quorum` replicas and also committed, so that
  *   every later leader has it.
- * - With `majority` (metadata), the entry must be committed. A sole voter commits alone, but its
- *   response still waits for a standby that keeps up.
+ * - With `majority` (metadata, and synced databases with fewer than three replicas), the entry must
+ *   be committed. A sole voter commits alone, but its response still waits for a standby that keeps
+ *   up.
  */
 import { votersAndStandby, usesArbitrator } from './config.ts';
 import type { Follower } from './follower.ts';
@@ -133,7 +134,7 @@ function isFollowedByAll(
 }
 
 /**
- * The standby's match index, which limits metadata acknowledgements. Infinity if there is no
+ * The standby's match index, which limits acknowledgements with `majority`. Infinity if there is no
  * standby, or it is unresponsive, stuck or far behind.
  */
 function standbyLimit(state: CoreState, { followers }: LeaderState): number {

@@ -82,7 +82,7 @@ export type Input =
   /** Requests a membership change, which leads to `Output.write` or `Output.refused`. */
   | { readonly kind: 'change'; readonly change: ConfigChange }
   /** The database's `quorum` was altered, with immediate effect. */
-  | { readonly kind: 'quorum'; readonly quorum: number }
+  | { readonly kind: 'quorum'; readonly quorum: number | 'majority' }
   /**
    * Requests a leadership transfer to `to`. Unless `Output.refused` is set, the transfer completes,
    * or is abandoned after an election timeout. It is never abandoned once a sole voter has begun to

@@ -508,7 +508,7 @@ export class Replica {
   /** Applies altered database options. */
   setOptions({ quorum, durability }: Pick<ReplicaOptions, 'quorum' | 'durability'>): void {
     this.#options = { ...this.#options, quorum, durability };
-    if (quorum !== 'majority') this.#guard(() => this.#step({ kind: 'quorum', quorum }));
+    this.#guard(() => this.#step({ kind: 'quorum', quorum }));
   }
 
   /**

@@ -491,7 +491,7 @@ test('a skewed database is balanced by a job, its backup is listed, and its outa
     rmSync(folder, { recursive: true });
   });
   const dnode = await own.join();
-  await sql(dnode, 'create database d');
+  await sql(dnode, 'create database d wal 1');
   await sql(dnode, 'create table d.s (ts timestamp, v int) tags (n int)');
   for (let i = 0; i < TABLES; i++)
     await sql(dnode, `insert into d.t${i} using d.s tags (${i}) values (now, 1)`);

@@ -72,8 +72,7 @@ async function killArbitrator(): Promise<void> {
 }
 
 /**
- * Creates two databases: `d` acknowledges when the leader has a row, `safe` when both replicas have
- * it.
+ * Creates two databases: `d` goes on with one replica, and `safe` needs both.
  */
 async function createCluster(hosts: readonly LabHost[]): Promise<void> {
   const [first] = hosts;

@@ -224,9 +224,12 @@ test.for([LAST])(
     expect(Object.fromEntries(differing.map(([name, value]) => [name, value]))).toEqual({
       driverDialect: '2',
     });
-    // The earlier release has stored its own default.
-    expect(values).toMatchObject({ update: '2', restfulRowLimit: '0' });
-    const before = variables.filter(([name]) => String(name) in values && name !== 'update');
+    // The earlier release has stored its own defaults.
+    const newDefaults = { update: '2', walLevel: '2', fsync: '0' };
+    expect(values).toMatchObject({ ...newDefaults, restfulRowLimit: '0' });
+    const before = variables.filter(
+      ([name]) => String(name) in values && !(String(name) in newDefaults),
+    );
     expect(await sql(third, 'show variables')).toEqual(expect.arrayContaining(before));
 
     const created = await stopCreating();

@@ -58,7 +58,7 @@ async function storedSince(writer: Writer, from: number): Promise<number[]> {
 test(`${ROUNDS} kills neither lose nor duplicate an acknowledged row`, LIMITS, async () => {
   const seed = Number(process.env['TDNODE_SEED'] ?? 20260101);
   const random = seededRandom(seed);
-  await taosd.sql('create database crash keep 36500 cache 1 blocks 3');
+  await taosd.sql('create database crash keep 36500 cache 1 blocks 3 wal 1');
   await taosd.sql('create table crash.st (ts timestamp, v int, s binary(20)) tags (k int)');
   const writers: Writer[] = [];
   for (let k = 0; k < WRITERS; k++) {

@@ -1,4 +1,11 @@
-import { ErrorCode, TaosError, scaledTimeoutMs, type Clock, type VgId } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  acknowledgesUncommitted,
+  scaledTimeoutMs,
+  type Clock,
+  type VgId,
+} from '@tdnode/common';
 import type { Vnode } from '../vnode.ts';
 
 /** How long a result waits for followers that respond but do not write. */
@@ -15,9 +22,9 @@ interface HeldResult {
 }
 
 /**
- * Keeps uncommitted writes from readers at `quorum 2`. A leader applies a write before its
- * followers have it, so a result is held back until everything that it may contain is committed.
- * The results of a vnode keep their order.
+ * Keeps uncommitted writes from readers, unless the database acknowledges such writes. A leader
+ * applies a write before its followers have it, so a result is held back until everything that it
+ * may contain is committed. The results of a vnode keep their order.
  */
 export class CommitGate {
   readonly #clock: Clock;
@@ -34,7 +41,8 @@ export class CommitGate {
   /** Called directly after a result was read. Calls one of the two functions, now or later. */
   pass(vnode: Vnode, release: HeldResult['release'], fail: HeldResult['fail']): void {
     const { replica, store, lastWriteVersion: version, config } = vnode;
-    const isSafe = config.options.quorum < 2 || replica.isAlone || version <= replica.commit;
+    const isSafe =
+      replica.isAlone || version <= replica.commit || acknowledgesUncommitted(config.options);
     const queue = this.#held.get(config.vgId);
     if (isSafe && queue === undefined) return release();
     const deadline = this.#clock.monotonic() + this.#maxWaitMs;

@@ -1,4 +1,5 @@
 import {
+  acknowledgesUncommitted,
   electionTicksOf,
   syncsEachWrite,
   systemRandom,
@@ -65,12 +66,14 @@ export function replicationWithoutTransport(dnodeId: number): ReplicationService
   };
 }
 
-/**
- * When a record counts as persisted: once synced with `walLevel 2` and `fsync 0`, otherwise once
- * written to the operating system.
- */
-export function durabilityOf(options: DbOptions): ReplicaOptions['durability'] {
-  return syncsEachWrite(options) ? 'synced' : 'written';
+/** What a write of a database waits for before it is acknowledged. */
+export function guaranteesOf(options: DbOptions): Pick<ReplicaOptions, 'quorum' | 'durability'> {
+  // `majority` waits for the commit, and unlike `quorum 2` lets one of two replicas go on alone.
+  const needsMajority = options.quorum === 1 && !acknowledgesUncommitted(options);
+  return {
+    quorum: needsMajority ? 'majority' : options.quorum,
+    durability: syncsEachWrite(options) ? 'synced' : 'written',
+  };
 }
 
 /** The parts of a vnode that its replica uses. */
@@ -114,9 +117,8 @@ export function openReplica(
       // Used only if the folder has no replica state file, which means that the vnode never had
       // other replicas.
       config: { voters: [replication.dnodeId], learners: [], arbitrator: false },
-      quorum: options.quorum,
+      ...guaranteesOf(options),
       applyOn: 'persisted',
-      durability: durabilityOf(options),
       electionTicks: electionTicksOf(REPLICA_TICK_MS, replication.electionTimeoutMs),
       heartbeatTicks: HEARTBEAT_TICKS,
       hasArbitrator: replication.hasArbitrator,

@@ -313,13 +313,13 @@ export const clusterParameters = {
   ),
   walLevel: int8(
     ...dbOptionBounds('wal'),
-    'server show clusterWide',
-    '1: the write-ahead log (WAL) is synced to disk after writes are acknowledged, within `fsync` ms. 2: the same, but with `fsync 0` it is synced before each acknowledgement. At both levels a killed process loses nothing. Default for `create database`.',
+    'server show clusterWide adaptive',
+    '2: with `fsync 0`, the write-ahead log (WAL) is synced to disk before each acknowledgement. 1: it is synced afterwards, within `fsync` ms, so a power failure can lose acknowledged writes. At both levels a killed process loses nothing. Default for `create database`. Default with `compatibleWith 2.1`: 1.',
   ),
   fsync: int32(
     ...dbOptionBounds('fsync'),
-    'server show clusterWide',
-    'Milliseconds between syncs of the WAL. With walLevel 2, 0 syncs before each acknowledgement: a power failure loses no acknowledged write, at the cost of one disk sync per batch. With walLevel 1, 0 syncs every second. Default for `create database`.',
+    'server show clusterWide adaptive',
+    'Milliseconds between syncs of the WAL. With walLevel 2, 0 syncs before each acknowledgement. With walLevel 1, 0 syncs every second. Default for `create database`. Unless it is set, it [follows the WAL level](database-options.md#fsync-follows-wal).',
     'ms',
   ),
   replica: int32(
@@ -337,7 +337,7 @@ export const clusterParameters = {
   quorum: int32(
     ...dbOptionBounds('quorum'),
     'server show clusterWide adaptive',
-    'Replicas, including the leader, that must have a write before it is acknowledged. With 1 and several replicas, a failover can lose the most recent acknowledged writes. Default for `create database`, limited to its `replica`. Unless it is set, three replicas [get 2](database-options.md#the-quorum-follows-the-replicas).',
+    'Replicas, including the leader, that must have a write before it is acknowledged. With 1, a failover can lose the most recent acknowledged writes of a database that has three replicas or does not sync each write. Default for `create database`, limited to its `replica`. Unless it is set, three replicas [get 2](database-options.md#the-quorum-follows-the-replicas).',
   ),
   update: int8(
     ...dbOptionBounds('update'),
