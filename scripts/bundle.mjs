@@ -42,6 +42,7 @@ const entries = {
   'taosd-offline': compiled('taosd/dist/offline.js'),
   // Named like the modules that `threadEntry` is called with.
   'threads/engine-thread': compiled('vnode/dist/engine/engine-thread.js'),
+  'threads/journal-thread': compiled('taosd/dist/disks/journal-thread.js'),
   'threads/merge-thread': compiled('coordinator/dist/merge/merge-thread.js'),
   'threads/urgent-log-thread': compiled('taosd/dist/watchdog/urgent-log-thread.js'),
   'threads/watchdog-thread': compiled('taosd/dist/watchdog/watchdog-thread.js'),

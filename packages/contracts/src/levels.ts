@@ -42,6 +42,8 @@ export const Level = {
   heldChanges: 41,
   /** Stored statements, sources and grants have been migrated, and no leader stores older forms. */
   migratedForms: 41,
+  /** Dnodes keep their newest writes in journals, which the last release would not replay. */
+  journals: 41,
 } as const;
 
 /**

@@ -124,7 +124,8 @@ async function openBase(
     disks: disks.all,
     secondaryDirs: disks.secondaryDirs,
     mountPoint: disks.mountPoint,
-    startEngines: (options) => threads.startEngines({ ...options, spill: spillFolderOf(config) }),
+    startEngines: (options) =>
+      threads.startEngines({ ...options, spill: spillFolderOf(config), journals: disks.journals }),
     cores,
     pool,
     ledger: memory.ledger,

@@ -74,6 +74,8 @@ export interface Disks {
   readonly lister: FileLister;
   /** The primary disk comes first. */
   readonly all: readonly DiskHealth[];
+  /** Through which the engines reach the disks' journals. */
+  readonly journals: NonNullable<EnginesOptions['journals']>;
   /** The folders for vnodes besides `dataDir`. */
   readonly secondaryDirs: readonly string[];
   /** Where the file system of `dataDir` is mounted. */

@@ -6,20 +6,27 @@ import {
   type Clock,
   type Config,
   type FileSystem,
+  type Logger,
 } from '@tdnode/common';
 import type { Disks } from '@tdnode/server';
 import type { MemoryFileSystem } from '@tdnode/testkit';
+import { LocalJournal, type JournaledFileSystem } from '@tdnode/wal';
 
 /** The size of a disk without a `capacity`. */
 const DISK_BYTES = 100 * 1024 ** 3;
 /** As often as a real watchdog measures. */
 const MEASURE_MS = 2000;
+/** So small that its files are reused every few writes. */
+const JOURNAL_FILE_BYTES = 128 * 1024;
 
-/** One disk in memory, with its account. It has no reserve, and its state is always `ok`. */
+/**
+ * One disk in memory, with its account. It has no reserve, and its state is always `ok`. It has a
+ * journal if its syncs take time.
+ */
 export function localDisks(
   { dataDir, logDir }: Config,
   memory: MemoryFileSystem,
-  clock: Clock,
+  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): Disks {
   for (const folder of [dataDir, logDir]) memory.makeFolder(folder);
   memory.syncFolder('/');
@@ -32,15 +39,32 @@ export function localDisks(
   };
   measure();
   const timer = clock.every(MEASURE_MS, measure);
+  const { later: afterSync } = memory;
+  const local =
+    afterSync &&
+    new LocalJournal({
+      fs,
+      clock,
+      logger,
+      dataDir,
+      fileBytes: JOURNAL_FILE_BYTES,
+      soon: (task) => void setImmediate(task),
+      afterSync,
+    });
+  const journaled: JournaledFileSystem = { ...fs, journalOf: () => local?.journal };
   return {
-    fs,
+    fs: journaled,
+    journals: [],
     lister: memory.lister,
     all: [disk],
     secondaryDirs: [],
     mountPoint: '/',
     onJoined: () => {},
     isHealthy: async () => {},
-    close: async () => timer.cancel(),
+    close: async () => {
+      timer.cancel();
+      local?.close();
+    },
   };
 }
 

@@ -18,7 +18,7 @@ interface Parts extends Pick<Platform, 'clock' | 'log' | 'remotes' | 'fileParame
 /** The platform of a server that shares the test's thread. Only its sockets are real. */
 export function localPlatform(config: Config, parts: Parts): Platform {
   const { fs, clock, log, remotes, route, walSegmentBytes: segmentBytes } = parts;
-  const disks = localDisks(config, fs, clock);
+  const disks = localDisks(config, fs, { clock, logger: log });
   const host = {
     ...engineHost(disks.fs, clock),
     ...(segmentBytes !== undefined && { segmentBytes }),

@@ -16,3 +16,13 @@ export { checkLog, firstLogVersion, visitIntactRecords } from './check.ts';
 export { createEmptyLog, repairLog, repairLogWithoutLoss } from './repair.ts';
 export { logFindings, versionsText } from './findings.ts';
 export { recordsIn, verifiedRecordsIn, type CopiedRecord } from './records-in.ts';
+export type { Journal, JournaledFileSystem } from './journal/journal.ts';
+export { LocalJournal } from './journal/local.ts';
+export {
+  JournalMemory,
+  allocateJournal,
+  journalFileBytes,
+  type SharedJournal,
+} from './journal/memory.ts';
+export { recoverJournal, removeJournal } from './journal/replay.ts';
+export { journaledFileSystem, runJournalWriter } from './journal/threads.ts';

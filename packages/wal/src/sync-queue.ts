@@ -28,9 +28,9 @@ export class SyncQueue {
     return this.#syncedVersion;
   }
 
-  /** Whether a background sync is pending. */
-  get isSyncing(): boolean {
-    return this.#pending.length > 0;
+  /** The version that will be synced once the pending syncs have ended. */
+  get requestedVersion(): number {
+    return Math.max(this.#syncedVersion, this.#pending.at(-1)?.version ?? 0);
   }
 
   /** Set once a sync has failed. */

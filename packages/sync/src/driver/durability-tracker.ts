@@ -47,8 +47,8 @@ export class DurabilityTracker {
 
   /**
    * Reports the synced records and starts a sync of the rest, in the background if the file system
-   * supports that. One sync runs at a time, so call this again after `Log.onSynced`. Throws if a
-   * sync has failed.
+   * supports that, unless the journal has them. A sync starts only when none is running, so call
+   * this again after `Log.onSynced`. Throws if a sync has failed.
    */
   syncInBackground(): void {
     const { log } = this.#log;

@@ -112,6 +112,7 @@ export class Replica {
       this.#onDurable(version),
     );
     if (services.onSynced !== undefined) log.log.onSynced = services.onSynced;
+    log.log.isAwaited = this.#awaitsSyncs;
     const loading = this.#loadServices();
     log.catchUp = loading && new CatchUpPrefetch(log.log, loading);
     this.#ticks = new TickClock(services.clock, options.tickMs);
@@ -508,6 +509,7 @@ export class Replica {
   /** Applies altered database options. */
   setOptions({ quorum, durability }: Pick<ReplicaOptions, 'quorum' | 'durability'>): void {
     this.#options = { ...this.#options, quorum, durability };
+    this.#log.log.isAwaited = this.#awaitsSyncs;
     this.#guard(() => this.#step({ kind: 'quorum', quorum }));
   }
 
@@ -613,6 +615,11 @@ export class Replica {
   /** The space for which an incoming snapshot waits, or 0. */
   get snapshotNeedsBytes(): number {
     return this.#snapshots.neededBytes;
+  }
+
+  /** Whether each write waits for a sync in the background. */
+  get #awaitsSyncs(): boolean {
+    return this.#options.durability === 'synced' && this.#services.onSynced !== undefined;
   }
 
   /** Syncs the WAL, regardless of `durability`. */

@@ -1,10 +1,13 @@
 /**
- * Opens the data folders: locks them and, for the server, prepares and marks the secondary ones.
+ * Opens the data folders: locks them, replays their journals and, for the server, prepares and marks
+ * the secondary ones.
  */
 import fs from 'node:fs';
 import path from 'node:path';
+import { nodeFileSystem } from '@tdnode/common';
 import type { DnodeIdentity } from '@tdnode/dnode';
 import { reasonOf, StartupError } from '@tdnode/server';
+import { recoverJournal } from '@tdnode/wal';
 import { unusable, type DataDirs } from './data-dir.ts';
 import { LockedError, lockDataDir } from './data-lock.ts';
 import { addUsedFolders, readContents, readIdentity, writeOwner } from './disk-files.ts';
@@ -64,12 +67,14 @@ function markDisk(folder: string, identity: DnodeIdentity): void {
 function lockAll(dirs: DataDirs, prepare?: (folder: string) => void): DataDisks {
   using locks = new DisposableStack();
   locks.use(lockDataDir(dirs.primary));
+  replayJournal(dirs.primary);
   const secondary: string[] = [];
   const failures = [...dirs.failures];
   for (const folder of dirs.secondary) {
     try {
       makeFolder(folder);
       locks.use(lockDataDir(folder));
+      replayJournal(folder);
       prepare?.(folder);
       secondary.push(folder);
     } catch (error) {
@@ -79,4 +84,15 @@ function lockAll(dirs: DataDirs, prepare?: (folder: string) => void): DataDisks 
   }
   const held = locks.move();
   return { primary: dirs.primary, secondary, failures, [Symbol.dispose]: () => held.dispose() };
+}
+
+/** Without its journal, a folder's WALs may lack acknowledged writes, so it must not be used. */
+function replayJournal(folder: string): void {
+  try {
+    recoverJournal(nodeFileSystem, folder);
+  } catch (error) {
+    throw new StartupError(
+      `the newest writes in ${folder}/journal cannot be copied into their WALs: ${reasonOf(error)}; do not delete that folder, but repair the disk or free some space, and try again`,
+    );
+  }
 }

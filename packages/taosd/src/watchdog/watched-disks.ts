@@ -9,6 +9,7 @@ import {
   nodeFileSystem,
   openReserve,
   readVolumeSpaceSync,
+  systemClock,
   threadEntry,
   watchedFileSystem,
   type Config,
@@ -19,7 +20,9 @@ import {
 } from '@tdnode/common';
 import { mountPointOf, type DnodeIdentity } from '@tdnode/dnode';
 import type { Disks } from '@tdnode/server';
+import { journaledFileSystem, type SharedJournal } from '@tdnode/wal';
 import { markAtJoin } from '../disks/data-disks.ts';
+import { DiskJournal } from '../disks/disk-journal.ts';
 
 /** The `workerData` of the watchdog thread. */
 export interface WatchdogData {
@@ -46,16 +49,17 @@ export interface WatchedDisksOptions {
   readonly secondaryDirs: readonly string[];
   readonly engines: number;
   readonly logger: Logger;
-  /** Called if the watchdog thread dies, after which no disk's state is true any more. */
+  /** Called if the thread of the watchdog or of a journal dies. */
   readonly onLost: (error: Error) => void;
 }
 
 /** The health check fails after this share of `diskExitTimeout`, so that a supervisor can act first. */
 const UNHEALTHY_SHARE = 1 / 2;
 
-/** The data disks of this process, and the thread that watches them (docs/operate/disks.md). */
+/** The data disks of this process, their journals, and the thread that watches them (docs/operate/disks.md). */
 export class WatchedDisks implements Disks {
   readonly all: readonly DiskHealth[];
+  readonly journals: readonly SharedJournal[];
   readonly fs: FileSystem;
   readonly lister = nodeFileLister;
   readonly secondaryDirs: readonly string[];
@@ -63,6 +67,7 @@ export class WatchedDisks implements Disks {
   readonly #onLost: (error: Error) => void;
   readonly #unhealthyMs: number;
   readonly #thread: Worker;
+  readonly #journals: readonly DiskJournal[];
 
   constructor(options: WatchedDisksOptions) {
     const { config, secondaryDirs, logger, onLost } = options;
@@ -73,7 +78,17 @@ export class WatchedDisks implements Disks {
     for (const folder of [config.dataDir, ...secondaryDirs])
       all.push(openDisk(folder, all, options));
     this.all = all;
-    this.fs = watchedFileSystem(nodeFileSystem, this.all, MAIN_DISK_THREAD);
+    const walThreads = walThreadsOf(options);
+    this.#journals = all.map((disk) => new DiskJournal(disk, { walThreads, logger, onLost }));
+    this.journals = this.#journals.map(({ shared }) => shared);
+    this.fs = journaledFileSystem(this.journals, {
+      fs: watchedFileSystem(nodeFileSystem, this.all, MAIN_DISK_THREAD),
+      clock: systemClock,
+      logger,
+      thread: MAIN_DISK_THREAD,
+      // The mnode alone has nothing to share its syncs with.
+      mayStart: () => false,
+    });
     this.#unhealthyMs = (config.diskExitTimeout || Infinity) * 1000 * UNHEALTHY_SHARE;
     const workerData: WatchdogData = { config, shared: this.all.map(({ shared }) => shared) };
     this.#thread = new Worker(threadEntry(new URL('./watchdog-thread.js', import.meta.url)), {
@@ -98,17 +113,24 @@ export class WatchedDisks implements Disks {
 
   /** Must be called after all writers have stopped, since they share the reserves' descriptors. */
   async close(): Promise<void> {
+    await Promise.all(this.#journals.map((journal) => journal.close()));
     await this.#thread.terminate();
     for (const { shared } of this.all)
       if (shared.reserve !== undefined) closeSync(shared.reserve.descriptor);
   }
 }
 
+/** The main thread and the engines. */
+function walThreadsOf({ engines }: WatchedDisksOptions): number {
+  return 1 + engines;
+}
+
 function openDisk(
   folder: string,
   earlier: readonly DiskHealth[],
-  { engines, logger }: WatchedDisksOptions,
+  options: WatchedDisksOptions,
 ): DiskHealth {
+  const { logger } = options;
   const { totalBytes, freeBytes } = readVolumeSpaceSync(folder);
   let reserve: DiskReserve | undefined;
   try {
@@ -117,7 +139,7 @@ function openDisk(
     // The disk may still serve reads, and the watchdog reports its state.
     logger.warn('DND', `no space is reserved in dataDir ${folder}: ${errorMessageOf(error)}`);
   }
-  const threads = 1 + engines;
+  const threads = walThreadsOf(options) + 1; // the last one writes the journal
   const device = statSync(folder).dev;
   const sibling = earlier.find((other) => other.status().device === device);
   const ledger = sibling?.shared.ledger ?? DiskLedger.allocate(threads, earlier.length);

@@ -27,6 +27,8 @@ import {
   offCpuTimer,
   watchedFileSystem,
 } from '@tdnode/common';
+import { Level, sharedLevel } from '@tdnode/contracts';
+import { journaledFileSystem } from '@tdnode/wal';
 import { EngineLinks } from './engine-links.ts';
 import { engineServicesOf, startPurgingDropped } from './engine-services.ts';
 import { ResponseRouter } from './response-router.ts';
@@ -74,7 +76,14 @@ const scheduler: Scheduler = {
 
 const disks = data.disks.map((shared) => new DiskHealth(shared));
 const thread = MAIN_DISK_THREAD + 1 + data.index;
-const files = watchedFileSystem(nodeFileSystem, disks, thread);
+const level = data.featureLevel && sharedLevel(data.featureLevel);
+const files = journaledFileSystem(data.journals, {
+  fs: watchedFileSystem(nodeFileSystem, disks, thread),
+  clock: systemClock,
+  logger,
+  thread,
+  mayStart: () => level !== undefined && level() >= Level.journals,
+});
 const loads = new LoadQueue({
   cache: new NodeFileCache(),
   clock: systemClock,

@@ -10,6 +10,7 @@ import type {
   SharedDisk,
   SpillFolder,
 } from '@tdnode/common';
+import type { SharedJournal } from '@tdnode/wal';
 import { EngineClient } from './engine-client.ts';
 import type { EngineStarter } from './engine-supervisor.ts';
 import type { EnginePort, Scheduler, StartEngine } from './port.ts';
@@ -21,6 +22,8 @@ export interface EnginesOptions {
   readonly secondaryDirs?: readonly string[];
   /** The state of the data folders' disks; omitted: they are not watched. */
   readonly disks?: readonly DiskHealth[];
+  /** The data folders' journals; omitted: each WAL syncs itself. */
+  readonly journals?: readonly SharedJournal[];
   /** Maximum number of engines; one per core. */
   readonly engines: number;
   /** Whether a dropped vnode is kept in vnode_bak/ (`vnodeBak`). */
@@ -62,6 +65,7 @@ export interface EngineData {
   readonly dataDir: string;
   readonly secondaryDirs: readonly string[];
   readonly disks: readonly SharedDisk[];
+  readonly journals: readonly SharedJournal[];
   readonly placementLock: SharedArrayBuffer;
   readonly keepDropped: boolean;
   /** This engine's share of `EnginesOptions.scrubRate`. */
@@ -112,6 +116,7 @@ export function startEngines(
         dataDir,
         secondaryDirs,
         disks: (options.disks ?? []).map(({ shared }) => shared),
+        journals: options.journals ?? [],
         placementLock,
         keepDropped,
         scrubRate: (options.scrubRate ?? 0) / count,
