@@ -5,6 +5,7 @@ import {
   isOutOfSpace,
   isSystemError,
   isUnreadable,
+  silentLogger,
   type Clock,
   type Random,
 } from '@tdnode/common';
@@ -19,6 +20,7 @@ import {
   type ReplicaId,
 } from '@tdnode/sync';
 import { CrashError, FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
+import { LocalJournal, recoverJournal, type JournaledFileSystem } from '@tdnode/wal';
 import { CheckError } from './check-error.ts';
 import type { CrashPoints } from './crash-points.ts';
 import type { EntryId, StepInvariants } from './step-invariants.ts';
@@ -66,6 +68,9 @@ const SYNC_MS = 10;
  */
 const NEWEST_LOGS = 2;
 
+/** Four blocks, so that the journal's files are reused often. */
+const JOURNAL_FILE_BYTES = 4 * 4096;
+
 /** A stalled process is assumed to have caught up after this long. */
 const CATCH_UP_MS = 300;
 
@@ -86,6 +91,8 @@ export class SimNode {
   readonly #services: HostServices;
   #disk = new MemoryFileSystem();
   #faulty = new FaultyFileSystem(this.#disk);
+  /** The running process's. */
+  #journal: LocalJournal | undefined;
   /** Undefined while the process is down. */
   process: SimProcess | undefined;
   /** Whether the current process has been leader. */
@@ -149,7 +156,7 @@ export class SimNode {
       const isConfigured = hasArbitrator();
       this.process = machine.open({
         id: this.id,
-        fs: this.#faulty,
+        fs: this.#openJournal(),
         clock: this.clock,
         random,
         style,
@@ -168,6 +175,27 @@ export class SimNode {
       this.#leftUntil = Infinity;
     });
     this.#services.started(this);
+  }
+
+  /** Recovers the journal, and returns the file system for a new process. Even ids have no journal. */
+  #openJournal(): JournaledFileSystem {
+    if (this.id % 2 === 0) return this.#faulty;
+    const local = new LocalJournal({
+      fs: this.#faulty,
+      clock: this.clock,
+      logger: silentLogger,
+      dataDir: this.#root,
+      fileBytes: JOURNAL_FILE_BYTES,
+      soon: (task) => this.#services.notifyLater(this, 0, task),
+      afterSync: (task) => this.#disk.later!(task),
+    });
+    this.#journal = local;
+    return Object.assign(this.#faulty, { journalOf: () => local.journal });
+  }
+
+  /** The replica's folder. */
+  get #root(): string {
+    return `/${this.#disk.list('/')[0]!}`;
   }
 
   /** Writes that this host acknowledged before this time, in ms, are synced. */
@@ -251,7 +279,7 @@ export class SimNode {
    */
   corruptLog(): (() => boolean) | undefined {
     const { random } = this.#services;
-    const folder = `/${this.#disk.list('/')[0]!}/wal`;
+    const folder = `${this.#root}/wal`;
     const names = this.#disk.list(folder).filter((name) => name.endsWith('.log'));
     const older = names.slice(0, -NEWEST_LOGS);
     const name = older[Math.floor(random.next() * older.length)];
@@ -268,7 +296,7 @@ export class SimNode {
    * is lost.
    */
   corruptState(): () => boolean {
-    const path = `/${this.#disk.list('/')[0]!}/replica`;
+    const path = `${this.#root}/replica`;
     this.#disk.damage(path, (bytes) => bytes.map((byte) => byte ^ 0x10));
     const crc = this.crcOf(path);
     return () => !this.isUp || this.crcOf(path) === crc;
@@ -280,7 +308,8 @@ export class SimNode {
    */
   zeroLogEnd(): void {
     this.crash('power');
-    const folder = `/${this.#disk.list('/')[0]!}/wal`;
+    recoverJournal(this.#disk, this.#root); // its entries would be evidence
+    const folder = `${this.#root}/wal`;
     const name = this.#disk.list(folder).findLast((one) => one.endsWith('.log'))!;
     this.#disk.damage(`${folder}/${name}`, (bytes) => {
       bytes.fill(0, Math.floor(this.#services.random.next() * bytes.length));
@@ -292,7 +321,7 @@ export class SimNode {
   /** Paths of the files that hold the machine's state, if the machine can restore them. */
   machineFiles(): string[] {
     if (this.process?.files === undefined) return [];
-    const root = `/${this.#disk.list('/')[0]!}`;
+    const root = this.#root;
     return [root, `${root}/tsdb`, `${root}/meta`]
       .filter((folder) => this.#disk.exists(folder))
       .flatMap((folder) => this.#disk.list(folder).map((name) => `${folder}/${name}`));
@@ -320,10 +349,18 @@ export class SimNode {
 
   /** Stops the process gracefully, and checks that it closes all its files. */
   stop(): void {
-    this.#guard(() => this.process?.close());
+    this.#guard(() => this.#close());
     if (this.process !== undefined) this.#checkAllClosed();
     this.#services.trace?.(`${this.id} is stopped`);
     this.#forgetProcess();
+  }
+
+  #close(): void {
+    try {
+      this.process?.close();
+    } finally {
+      this.#journal?.close();
+    }
   }
 
   #checkAllClosed(): void {
@@ -336,10 +373,10 @@ export class SimNode {
    * Called when a replica has failed in a live process. At random, the process closes it first or
    * just dies.
    */
-  #closeEnded(process: SimProcess): void {
+  #closeEnded(): void {
     if (this.#services.random.next() < 0.5) return;
     try {
-      process.close();
+      this.#close();
     } catch (error) {
       const isDisk = isSystemError(error) || error instanceof TaosError;
       if (!isDisk && !(error instanceof CrashError)) throw error;
@@ -376,6 +413,7 @@ export class SimNode {
     this.#installDiskHooks();
     if (this.process !== undefined) this.#leftUntil = this.syncedUntil;
     this.process = undefined;
+    this.#journal = undefined;
     this.#elected = undefined;
     this.#vote = undefined;
     this.#truncation = undefined;
@@ -473,7 +511,7 @@ export class SimNode {
     clock.spentMs = 0;
     const { process } = this;
     const isEnded = process?.replica.failure !== undefined;
-    if (isEnded && !this.#faulty.crashed) this.#closeEnded(process);
+    if (isEnded && !this.#faulty.crashed) this.#closeEnded();
     if (isEnded || this.#faulty.crashed) this.crash();
     else this.#onExecuted();
   }

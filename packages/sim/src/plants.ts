@@ -145,7 +145,7 @@ const PLANTED = {
   },
   'a truncation is not synced': {
     file: 'wal/src/log.ts',
-    from: 'throw this.#syncs.fail(cause);\n    }\n    this.sync();',
+    from: 'throw this.#syncs.fail(cause);\n    }\n    this.#syncFiles();',
     to: 'throw this.#syncs.fail(cause); }',
   },
   'a reopened WAL is synced without being written again': {
@@ -161,6 +161,21 @@ const PLANTED = {
   'a second restart forgets a cut tail': {
     file: 'sync/src/driver/replica-state.ts',
     from: 'body.u8(hasCutTail ? CUT_TAIL : 0);',
+    to: '',
+  },
+  'the journal is not synced': {
+    file: 'wal/src/journal/writer.ts',
+    from: 'file.sync();',
+    to: '',
+  },
+  'a refused entry of the journal counts as stored': {
+    file: 'wal/src/journal/journal.ts',
+    from: 'refusals !== this.#seenRefusals',
+    to: 'false',
+  },
+  "a journal's file is reused before the WALs are synced": {
+    file: 'wal/src/journal/journaled-batches.ts',
+    from: 'this.#releasingVersion = this.#addedVersion;',
     to: '',
   },
 } as const satisfies Readonly<Record<string, PlantedChange>>;
