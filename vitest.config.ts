@@ -122,7 +122,7 @@ const FULL_ONLY = [
   'proxies/proxies',
   'server/{bare-system,container-variables,corpus,idle,launcher,lifecycle}',
   'server/{memory-limit,neighbours,offline-commands,rude-clients,start}',
-  'storage/{damage,disks}',
+  'storage/{damage,disks,power-cuts}',
   'tools/{shell,taosdemo,taosdemo-subscribe,taosdump}',
   'transfers/{mqtt,pipe-processes,reload,transfers}',
 ].map((name) => `packages/taosd/test/${name}.test.ts`);
