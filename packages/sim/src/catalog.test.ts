@@ -198,6 +198,8 @@ class World {
     };
     const vnodes: Partial<VnodeService> = {
       write: (vgId, kind, payload) => reach((service) => service.vnodes.write(vgId, kind, payload)),
+      holdChanges: (request) => reach((service) => service.vnodes.holdChanges(request)),
+      confirmChanges: (request) => reach((service) => service.vnodes.confirmChanges(request)),
       catalog: (request) => reach((service) => service.vnodes.catalog(request)),
     };
     const opening = openMnode({
@@ -324,7 +326,14 @@ class World {
       if (roll < 0.2) await new Promise<void>((resolve) => this.#late.push(async () => resolve()));
       const tagged = taggedSupertable('s', supertable!.uid, supertable!.schema);
       const tags = names.map((name) => valueOf(serial, name));
-      await mnode.ensureChildTables('d', tagged, [{ name: `t${serial}`, tags }], session);
+      const rowsFollow = serial % 2 === 0;
+      await mnode.ensureChildTables(
+        'd',
+        tagged,
+        [{ name: `t${serial}`, tags }],
+        session,
+        rowsFollow,
+      );
       if (run === this.#mnodeRuns && !this.#tried.has(serial)) this.created.set(serial, names);
     } else if (roll < 0.6) await sql(`alter table s add tag g${serial} int`);
     else if (roll < 0.75) await sql(`alter table s drop tag ${this.pick(names)}`);
