@@ -6,8 +6,10 @@ import { ProtocolClient } from './protocol-client.ts';
 
 /** Far above the latency of messages, so that a duration counts syncs. */
 const SYNC_MS = 200;
+/** As in `taosd`. */
+const GATHER_MS = 10;
 const SERIES_PER_WRITE = 10;
-const WRITES_PER_SENDER = 2;
+const WRITES_PER_SENDER = 3;
 const SUPERTABLES = ['a', 'b', 'c', 'e'];
 
 /** Sends one row for each name, to the supertables in turn. */
@@ -15,11 +17,11 @@ type Send = (dnode: LocalDnode, names: readonly string[], second: number) => Pro
 
 const supertableOf = (at: number): string => SUPERTABLES[at % SUPERTABLES.length]!;
 
-function inserter(hint: string, supertableAt = supertableOf): Send {
+function inserter(hint: string): Send {
   return (dnode, names, second) => {
     const clauses = names.map(
       (name, at) =>
-        `d.${name} using d.${supertableAt(at)} tags ('${name}') values (${second}000, 1)`,
+        `d.${name} using d.${supertableOf(at)} tags ('${name}') values (${second}000, 1)`,
     );
     return sql(dnode, `insert into ${hint} ${clauses.join(' ')}`);
   };
@@ -30,9 +32,16 @@ const SENDERS: Record<string, Send> = {
     const lines = names.map((name, at) => `${supertableOf(at)},pod=${name} v=1 ${second}`);
     expect(await new ProtocolClient(dnode).write('d', lines)).toEqual([]);
   },
-  inserts: inserter('', () => 'a'),
+  inserts: inserter(''),
   'inserts by tags': inserter('/*+ by_tags */'),
 };
+
+/** The median is two. A write that just misses a sync waits for a third. */
+function expectTwoSyncs(counts: readonly number[]): void {
+  const sorted = counts.map(Math.round).toSorted((a, b) => a - b);
+  expect(sorted[Math.floor(sorted.length / 2)]).toBe(2);
+  expect(sorted.at(-1)).toBeLessThanOrEqual(3);
+}
 
 describe.each([1, 3])('with %i replicas', (replicas) => {
   let cluster: LocalCluster;
@@ -42,7 +51,10 @@ describe.each([1, 3])('with %i replicas', (replicas) => {
   const newNames = (): string[] => Array.from({ length: SERIES_PER_WRITE }, () => `p${series++}`);
 
   function setSyncMs(ms: number): void {
-    for (const dnode of cluster.dnodes) dnode.syncMs = ms;
+    for (const dnode of cluster.dnodes) {
+      dnode.syncMs = ms;
+      dnode.gatherMs = Math.min(ms, GATHER_MS);
+    }
   }
 
   async function syncsOf(work: () => Promise<unknown>): Promise<number> {
@@ -90,32 +102,23 @@ describe.each([1, 3])('with %i replicas', (replicas) => {
     await cluster.close();
   });
 
-  // It makes a call for each supertable, and those that come over the network may miss the first sync.
-  test('an insert into several supertables waits for at most three syncs', async () => {
-    const counts = await sendTogether(inserter(''), 1, newNames);
-    expect(Math.round(Math.max(...counts))).toBeLessThanOrEqual(3);
-    await expectOneTableEach();
-  });
-
   describe.each(Object.entries(SENDERS))('%s', (_, send) => {
     test('of one sender wait for two syncs', async () => {
       const counts = await sendTogether(send, 1, newNames);
-      expect(counts.map(Math.round)).toEqual(counts.map(() => 2));
+      expectTwoSyncs(counts);
       await expectOneTableEach();
     });
 
-    // A WAL that is being synced makes a record wait for the rest of that sync too, and then the
-    // worst case is two for the mnode and two for the vnode.
-    test('of eight senders wait for no sync of an earlier round', async () => {
+    test('of eight senders wait for two syncs', async () => {
       const counts = await sendTogether(send, 8, newNames);
-      expect(Math.round(Math.max(...counts))).toBeLessThanOrEqual(4);
+      expectTwoSyncs(counts);
       await expectOneTableEach();
     });
 
-    test('of eight senders with the same new series wait no longer', async () => {
+    test('of eight senders with the same new series wait for two syncs', async () => {
       const shared = Array.from({ length: WRITES_PER_SENDER }, newNames);
       const counts = await sendTogether(send, 8, (nth) => shared[nth]!);
-      expect(Math.round(Math.max(...counts))).toBeLessThanOrEqual(4);
+      expectTwoSyncs(counts);
       await expectOneTableEach();
     });
   });

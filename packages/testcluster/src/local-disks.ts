@@ -19,6 +19,13 @@ const MEASURE_MS = 2000;
 /** So small that its files are reused every few writes. */
 const JOURNAL_FILE_BYTES = 128 * 1024;
 
+interface DiskParts {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** See `LocalDnode.gatherMs`. */
+  readonly gatherMs?: (() => number) | undefined;
+}
+
 /**
  * One disk in memory, with its account. It has no reserve, and its state is always `ok`. It has a
  * journal if its syncs take time.
@@ -26,7 +33,7 @@ const JOURNAL_FILE_BYTES = 128 * 1024;
 export function localDisks(
   { dataDir, logDir }: Config,
   memory: MemoryFileSystem,
-  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+  { clock, logger, gatherMs }: DiskParts,
 ): Disks {
   for (const folder of [dataDir, logDir]) memory.makeFolder(folder);
   memory.syncFolder('/');
@@ -48,7 +55,11 @@ export function localDisks(
       logger,
       dataDir,
       fileBytes: JOURNAL_FILE_BYTES,
-      soon: (task) => void setImmediate(task),
+      soon: (task) => {
+        const waitMs = gatherMs?.() ?? 0;
+        if (waitMs === 0) setImmediate(task);
+        else clock.after(waitMs, task);
+      },
       afterSync,
     });
   const journaled: JournaledFileSystem = { ...fs, journalOf: () => local?.journal };

@@ -51,6 +51,8 @@ export class LocalDnode extends ServerClient {
   fs: MemoryFileSystem;
   /** How long a background sync takes, if the cluster `hasSlowDisks`. */
   syncMs = 0;
+  /** How long the journal waits for further records before a sync. That of `taosd` waits up to 10 ms. */
+  gatherMs = 0;
   /** By how much this host's wall clock is ahead of the cluster's. A change makes it step. */
   clockAheadMs = 0;
   readonly #hasSlowDisk: boolean;
@@ -115,6 +117,7 @@ export class LocalDnode extends ServerClient {
       fileParameters: set,
       route: this.#network.routeFrom(this.port),
       walSegmentBytes: this.#walSegmentBytes,
+      gatherMs: () => this.gatherMs,
     });
     try {
       this.#run = { server: await openServer(config, platform), clock, sockets, disk };

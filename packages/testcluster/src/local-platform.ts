@@ -13,12 +13,13 @@ interface Parts extends Pick<Platform, 'clock' | 'log' | 'remotes' | 'fileParame
   readonly fs: MemoryFileSystem;
   readonly route: Route;
   readonly walSegmentBytes: number | undefined;
+  readonly gatherMs?: () => number;
 }
 
 /** The platform of a server that shares the test's thread. Only its sockets are real. */
 export function localPlatform(config: Config, parts: Parts): Platform {
   const { fs, clock, log, remotes, route, walSegmentBytes: segmentBytes } = parts;
-  const disks = localDisks(config, fs, { clock, logger: log });
+  const disks = localDisks(config, fs, { clock, logger: log, gatherMs: parts.gatherMs });
   const host = {
     ...engineHost(disks.fs, clock),
     ...(segmentBytes !== undefined && { segmentBytes }),
