@@ -61,6 +61,11 @@ class Host {
     for (const journal of this.journals) journal.onSignal();
   }
 
+  tick(): void {
+    this.writer.tick();
+    for (const journal of this.journals) journal.onSignal();
+  }
+
   endBackgroundSyncs(): void {
     for (const end of this.backgroundSyncs.splice(0)) end();
   }
@@ -178,6 +183,24 @@ test('a file is overwritten only after an idle WAL has synced its entries', () =
   expect(recovered(host.cutPower(), 0)).toEqual([1]);
 });
 
+test('a quiet journal forgets its records within a minute, once their WAL has synced them', () => {
+  const host = new Host();
+  const log = host.open(0);
+  for (let mark = 1; mark <= 6; mark++) {
+    append(log, mark);
+    host.writeBlock();
+  }
+  for (let second = 0; second < 60 && host.writer.hasBlocks; second++) {
+    host.clock.advance(1000);
+    host.tick();
+    expect(recovered(host.cutPower(), 0)).toHaveLength(6);
+    host.endBackgroundSyncs();
+  }
+  const names = host.disk.list(`${DATA}/journal`);
+  expect(names.map((name) => host.disk.readFile(`${DATA}/journal/${name}`).length)).toEqual([0, 0]);
+  expect(host.writer.hasBlocks).toBe(false);
+});
+
 test.each([
   ['write', 'ENOSPC'],
   ['sync', 'EIO'],
@@ -285,10 +308,18 @@ function randomStep(host: Host, logs: Modelled[], random: Random): void {
     host.endBackgroundSyncs();
     host.startThread(n % THREADS);
   } else if (roll < 98) {
-    const operation = pick(random, ['write', 'sync', 'create', 'unlink', 'syncFolder'] as const);
+    const operation = pick(random, [
+      'write',
+      'sync',
+      'truncate',
+      'create',
+      'unlink',
+      'syncFolder',
+    ] as const);
     host.fs.fail({ operation, code: 'EIO', pathPart: pick(random, FAULT_PATHS) });
   } else {
     host.clock.advance(10_000);
+    host.tick();
   }
 }
 

@@ -128,14 +128,11 @@ export class JournalMemory {
     Atomics.notify(this.#cells, Cell.work);
   }
 
-  /** Blocks the writer's thread until there are entries. Returns false once the journal stops. */
-  waitForEntries(): boolean {
-    for (;;) {
-      const seen = Atomics.load(this.#cells, Cell.work);
-      if (this.state === 'stopping') return false;
-      if (this.hasEntries) return true;
-      Atomics.wait(this.#cells, Cell.work, seen);
-    }
+  /** Blocks the writer's thread until there are entries or the journal stops, or for at most `ms`. */
+  waitForEntries(ms: number): void {
+    const seen = Atomics.load(this.#cells, Cell.work);
+    if (this.state === 'stopping' || this.hasEntries) return;
+    Atomics.wait(this.#cells, Cell.work, seen, ms);
   }
 
   /** Blocks the writer's thread for `ms`, or until the journal stops. */

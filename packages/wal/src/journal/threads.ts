@@ -11,6 +11,9 @@ const MIN_GATHER_MS = 0.05;
 /** The weight of the last write in the average duration. */
 const LAST_WRITE_WEIGHT = 1 / 4;
 
+/** The interval of `JournalWriter.tick`. */
+const TICK_MS = 1000;
+
 /** Lets the WALs that this thread opens through `host.fs` use the journals of their data folders. */
 export function journaledFileSystem(
   all: readonly SharedJournal[],
@@ -61,7 +64,12 @@ export function runJournalWriter(shared: SharedJournal, host: WriterHost): void 
   const memory = new JournalMemory(shared);
   using writer = new JournalWriter(memory, host);
   let writeMs = 0;
-  while (memory.waitForEntries()) {
+  while (memory.state !== 'stopping') {
+    memory.waitForEntries(writer.hasBlocks ? TICK_MS : Infinity);
+    if (!memory.hasEntries) {
+      writer.tick();
+      continue;
+    }
     const gatherMs = Math.min(MAX_GATHER_MS, writeMs * GATHER_SHARE);
     if (gatherMs >= MIN_GATHER_MS) memory.pause(gatherMs);
     const began = host.clock.monotonic();

@@ -17,8 +17,16 @@ import {
 import type { JournalMemory } from './memory.ts';
 import type { Ring } from './ring.ts';
 
+const FILES = 2;
+
 /** After a failed write, entries are refused for this long. */
 const RETRY_MS = 1000;
+
+/**
+ * A lap ends after this time at the latest. A block is gone two laps after its own, so rows that a
+ * user has erased do not linger in a quiet journal.
+ */
+const MAX_LAP_MS = 15_000;
 
 /** What a `JournalWriter` needs from its thread. */
 export interface WriterHost {
@@ -48,14 +56,29 @@ export class JournalWriter implements Disposable {
   /** The last lap with entries of each ring. */
   readonly #lastLaps = new Map<Ring, number>();
   #position = 0;
+  #lapEndsAt: number;
+  /** The last lap in which a block was written, or an attempt was made. */
+  #lastUsedLap = -Infinity;
   /** Set from a failed write until one succeeds. */
   #retryAt: number | undefined;
 
   constructor(memory: JournalMemory, host: WriterHost) {
     this.#memory = memory;
     this.#host = host;
+    this.#lapEndsAt = host.clock.monotonic() + MAX_LAP_MS;
     memory.lap = 1;
     memory.changeState('wanted', 'running');
+  }
+
+  /** Whether the files may hold a block. While they do, `tick` must be called every second or so. */
+  get hasBlocks(): boolean {
+    return this.#memory.lap <= this.#lastUsedLap + FILES;
+  }
+
+  /** Lets laps end and be released while no entries arrive. */
+  tick(): void {
+    this.#makeRoom(0);
+    this.#signal([]);
   }
 
   /** Chooses the entries of the next block: all that the rings have now. */
@@ -68,30 +91,47 @@ export class JournalWriter implements Disposable {
   store(taken: readonly Taken[]): void {
     const entries = taken.flatMap(({ ring, end }) => ring.partsUpTo(end));
     const block = blockOf(this.#signature, entries);
-    const isStored = this.#makeRoom(block) && this.#write(block);
+    const isStored = this.#makeRoom(block.bytes) && this.#write(block);
     for (const { ring, end } of taken) {
       // A thread reads these in the opposite order, so it never takes a refused entry for stored.
       if (isStored) this.#lastLaps.set(ring, this.#memory.lap);
       else ring.set('refusals', ring.get('refusals') + 1);
       ring.set('tail', end);
     }
-    // A thread that is idle must learn of a new lap too.
-    for (const ring of this.#memory.rings)
-      if (this.#holdsOtherFile(ring) || taken.some((one) => one.ring === ring)) ring.signal();
+    this.#signal(taken);
   }
 
   [Symbol.dispose](): void {
     for (const file of this.#files.values()) file.close();
   }
 
-  /** Begins the next lap if the block needs that. Returns false if its file is not released yet. */
-  #makeRoom(block: Block): boolean {
+  /** Wakes the threads with entries in `taken`, and those that have a lap to release. */
+  #signal(taken: readonly Taken[]): void {
+    for (const ring of this.#memory.rings)
+      if (this.#holdsOtherFile(ring) || taken.some((one) => one.ring === ring)) ring.signal();
+  }
+
+  /** Begins the next lap if that is due and its file is released. Returns whether `bytes` fit then. */
+  #makeRoom(bytes: number): boolean {
     const memory = this.#memory;
-    if (this.#position + block.bytes <= memory.shared.fileBytes) return true;
-    if (memory.rings.some((ring) => this.#holdsOtherFile(ring))) return false;
+    const now = this.#host.clock.monotonic();
+    const fits = this.#position + bytes <= memory.shared.fileBytes;
+    if (fits && now < this.#lapEndsAt) return true;
+    if (memory.rings.some((ring) => this.#holdsOtherFile(ring))) return fits;
+    this.#cutEarlierLaps();
     memory.lap++;
     this.#position = 0;
+    this.#lapEndsAt = now + MAX_LAP_MS;
     return true;
+  }
+
+  /** Removes what this lap has not overwritten. All of that has been released. */
+  #cutEarlierLaps(): void {
+    try {
+      this.#files.get(this.#memory.lap % FILES)?.truncate(this.#position);
+    } catch (error) {
+      this.#noteFailure(error);
+    }
   }
 
   /** Whether the ring's thread may still need the lap before the current one. */
@@ -102,23 +142,29 @@ export class JournalWriter implements Disposable {
 
   /** After a failure, the next block overwrites this one, so the failed sync endangers nothing. */
   #write(block: Block): boolean {
-    const { clock, logger } = this.#host;
-    if (this.#retryAt !== undefined && clock.monotonic() < this.#retryAt) return false;
+    const { lap } = this.#memory;
+    if (this.#retryAt !== undefined && this.#host.clock.monotonic() < this.#retryAt) return false;
+    this.#lastUsedLap = lap;
     try {
-      const file = this.#files.getOrInsertComputed(this.#memory.lap % 2, (n) => this.#create(n));
+      const file = this.#files.getOrInsertComputed(lap % FILES, (parity) => this.#create(parity));
       file.writev(block.parts, this.#position);
       file.sync();
     } catch (error) {
-      if (!isSystemError(error)) throw error;
-      const what = `the journal of dataDir ${this.#memory.shared.dataDir} cannot be written`;
-      if (this.#retryAt === undefined)
-        logger.warn('WAL', `${what}, so each WAL is synced by itself: ${errorMessageOf(error)}`);
-      this.#retryAt = clock.monotonic() + RETRY_MS;
+      this.#noteFailure(error);
       return false;
     }
     this.#retryAt = undefined;
     this.#position += block.bytes;
     return true;
+  }
+
+  #noteFailure(error: unknown): void {
+    if (!isSystemError(error)) throw error;
+    const { clock, logger } = this.#host;
+    const what = `the journal of dataDir ${this.#memory.shared.dataDir} cannot be written`;
+    if (this.#retryAt === undefined)
+      logger.warn('WAL', `${what}, so each WAL is synced by itself: ${errorMessageOf(error)}`);
+    this.#retryAt = clock.monotonic() + RETRY_MS;
   }
 
   #create(parity: number): FileHandle {
