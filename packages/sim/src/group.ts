@@ -19,6 +19,9 @@ const SHORT_TIMES = { heartbeatTicks: 1, electionTicks: 3, appendBytesMax: 64 } 
 /** The initial number of voters, weighted towards the common sizes two and three. */
 const SIZES = [1, 2, 2, 2, 3, 3, 3, 3, 4, 5, 5] as const;
 
+/** Most synced vnodes with fewer than three replicas get the quorum that users have by default. */
+const DEFAULT_QUORUM_SHARE = 0.8;
+
 type Guarantees = Omit<ReplicaStyle, keyof typeof TIMES>;
 
 /**
@@ -81,7 +84,7 @@ function drawStyle(kind: MachineKind, size: number, random: Random): Guarantees 
   const quorum = quorums[Math.floor(random.next() * quorums.length)]!;
   // A synced database has `quorum 1` only with three replicas; with fewer, it needs a majority.
   const hasFewReplicas = kind === 'vnode' && size < 3;
-  if (hasFewReplicas && quorum === 1 && durability === 'synced')
+  if (hasFewReplicas && durability === 'synced' && (quorum === 1 || roll < DEFAULT_QUORUM_SHARE))
     return { quorum: 'majority', applyOn: 'persisted', durability };
   return { quorum, applyOn: 'persisted', durability };
 }

@@ -167,7 +167,12 @@ export class SimNode {
         createCore: (start, options) => this.#core(start, options),
         acknowledged: (operation) => {
           if (generation === this.#generation) {
-            const { term } = this.process!.replica;
+            const { term, commit } = this.process!.replica;
+            // A failover rarely comes at the right moment to lose such a write, so do not wait for one.
+            if (style.quorum !== 1 && operation.version > commit)
+              throw new CheckError(
+                `replica ${this.id}: version ${operation.version} is acknowledged, and ${commit} committed`,
+              );
             history.acknowledged(operation, term, this.clock.monotonic());
           }
         },
