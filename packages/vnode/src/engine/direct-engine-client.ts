@@ -1,4 +1,4 @@
-import { ErrorCode, type VgId } from '@tdnode/common';
+import { ErrorCode, systemClock, type VgId } from '@tdnode/common';
 import { NetworkError, type VnodeService } from '@tdnode/contracts';
 import { PendingRequests, engineExitError } from './pending-requests.ts';
 import { vnodeMethods, type EngineChannel } from './engine-calls.ts';
@@ -23,7 +23,7 @@ export class DirectEngineClient {
     write: (vgId, kind, payload) => {
       const { outbox } = this.#of(vgId);
       const written = outbox.add(vgId, kind, payload);
-      outbox.sendSoon(this.#scheduler);
+      outbox.sendSoon();
       return written;
     },
   };
@@ -48,7 +48,12 @@ export class DirectEngineClient {
    */
   connect(engine: number, count: number, port: EnginePort): void {
     this.#engines.length = count;
-    const outbox = new Outbox(port, this.#requester, this.#queueBytes);
+    const outbox = new Outbox(port, {
+      clock: systemClock,
+      scheduler: this.#scheduler,
+      requester: this.#requester,
+      queueBytes: this.#queueBytes,
+    });
     const connection = channelTo(port, outbox, new PendingRequests(this.#requester));
     this.#engines[engine] = connection;
     port.listen((message) => receive(connection, message));
@@ -95,7 +100,5 @@ function channelTo(port: EnginePort, outbox: Outbox, pending: PendingRequests): 
 
 function receive({ outbox, pending }: EngineConnection, message: FromEngine): void {
   if (message.kind === 'rows' || message.kind === 'reply') pending.receive(message);
-  if (message.kind !== 'output') return;
-  for (const response of message.responses) outbox.settle(response);
-  for (const response of message.late ?? []) outbox.settleLate(response);
+  if (message.kind === 'output') outbox.settle(message.responses, message.late);
 }

@@ -35,7 +35,7 @@ export interface EngineClientServices {
   readonly scheduler: Scheduler;
   /** Receives the engines' log lines. */
   readonly logger: Logger;
-  /** Measures engine uptime and restarts. Default: the system clock. */
+  /** Measures engine uptime, restarts and writes. Default: the system clock. */
   readonly clock?: Clock;
   /** Limits the bytes of writes queued for each engine; beyond it, writes are rejected. */
   readonly queueBytes?: number | undefined;
@@ -60,7 +60,7 @@ export class EngineClient {
     write: (vgId, kind, payload) => {
       const { outbox } = this.#engine(vgId);
       const written = outbox.add(vgId, kind, payload);
-      outbox.sendSoon(this.#services.scheduler);
+      outbox.sendSoon();
       return written;
     },
   };
@@ -196,7 +196,7 @@ export class EngineClient {
   receiveFrame(vgId: VgId, bytes: Uint8Array): void {
     const { outbox } = this.#engine(vgId);
     outbox.addFrame(vgId, bytes);
-    outbox.sendSoon(this.#services.scheduler);
+    outbox.sendSoon();
   }
 
   /** Reports a broken connection to a dnode, so that elections need not wait for the timeout. */
@@ -295,13 +295,12 @@ export class EngineClient {
    * for them, and the engine is waiting to reuse their buffers.
    */
   #handleOutput(outbox: Outbox, output: Extract<FromEngine, { kind: 'output' }>): void {
-    const { responses, sent = [], late = [], roles = [] } = output;
+    const { responses, sent = [], late, roles = [] } = output;
     for (const [peer, lane, run] of sent) {
       visitFrames(run, (vgId, bytes) => this.#sendFrame?.({ vgId, peer, bytes, lane }));
       if (lane !== 'bulk' && run.length >= MIN_TRANSFER_BYTES) outbox.recycle(run.buffer);
     }
-    for (const response of responses) outbox.settle(response);
-    for (const response of late) outbox.settleLate(response);
+    outbox.settle(responses, late);
     for (const change of roles) this.#roleChanged?.(change);
   }
 }

@@ -87,7 +87,7 @@ test('requests in progress fail when an engine exits, and unsent ones go to the 
   expect(incarnations[1]!.dnodeId).toBe(7);
   const work = incarnations[1]!.sent.find((message) => message.kind === 'work');
   incarnations[1]!.emit({ kind: 'ready', vnodes: [] });
-  supervisor.outbox.settle([work!.batchId, 5]);
+  supervisor.outbox.settle([[work!.batchId, 5]]);
   expect(await staged).toEqual({ version: 5 });
   expect(lost).toEqual([]);
 });
@@ -126,7 +126,7 @@ test('an engine that keeps crashing is restarted with a growing backoff, during 
   const written = supervisor.outbox.add(vgId, 'submit', payload);
   supervisor.outbox.send();
   const work = incarnations.at(-1)!.sent.find((message) => message.kind === 'work')!;
-  supervisor.outbox.settle([work.batchId, 5]);
+  supervisor.outbox.settle([[work.batchId, 5]]);
   expect(await written).toEqual({ version: 5 });
 
   clock.advance(3_600_000);

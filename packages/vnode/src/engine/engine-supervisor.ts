@@ -87,7 +87,8 @@ export class EngineSupervisor implements EngineChannel {
     this.#index = index;
     this.#start = start;
     this.#services = services;
-    this.outbox = new Outbox(this.#port, 0, services.queueBytes);
+    const { clock, scheduler, queueBytes } = services;
+    this.outbox = new Outbox(this.#port, { clock, scheduler, requester: 0, queueBytes });
     if (start.isOnDemand === true)
       queueMicrotask(() => services.receive({ kind: 'ready', vnodes: [] }, this.outbox));
     else this.#started();

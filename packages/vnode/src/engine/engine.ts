@@ -541,8 +541,12 @@ export class Engine {
     if (this.#unansweredBatches.length === 0) return [];
     const done = this.#unansweredBatches;
     this.#unansweredBatches = [];
-    return done.length === 1 ? done[0]!.responses() : done.flatMap((batch) => batch.responses());
+    if (done.length === 1) return done[0]!.responses(this.#isReplicated);
+    return done.flatMap((batch) => batch.responses(this.#isReplicated));
   }
+
+  readonly #isReplicated = (vgId: VgId): boolean =>
+    this.#slots.peek(vgId)?.replica.isAlone === false;
 
   #runWrites(vgId: VgId, writes: readonly VnodeWrite[]): void {
     try {

@@ -14,8 +14,9 @@ export type LocalEngineServices = Omit<EngineServices, 'post' | 'index' | 'count
  * and tools: it uses the same messages, without threads or copies.
  */
 export function startLocalEngine(services: LocalEngineServices): Promise<EngineClient> {
-  const { scheduler, logger } = services;
+  const { clock, scheduler, logger } = services;
   return EngineClient.start([() => localPort({ ...services, index: 0, count: 1 })], {
+    clock,
     scheduler,
     logger,
   });

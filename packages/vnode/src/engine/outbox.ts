@@ -1,4 +1,4 @@
-import { ErrorCode, InFlightMap, TaosError, type VgId } from '@tdnode/common';
+import { ErrorCode, InFlightMap, TaosError, type Clock, type VgId } from '@tdnode/common';
 import { RecordType, type WriteKind, type WriteResult } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
 import { IncomingFrames } from './incoming-frames.ts';
@@ -6,6 +6,7 @@ import type { EnginePort, Scheduler } from './port.ts';
 import {
   MAX_REQUESTERS,
   MIN_TRANSFER_BYTES,
+  AFTER_QUORUM,
   LATER,
   fromWire,
   type BatchResponse,
@@ -14,8 +15,25 @@ import {
   type ToEngine,
   type WriteOutcome,
 } from './protocol.ts';
+import { WritePacer, type Turn } from './write-pacer.ts';
+
+/** Dependencies and settings of an `Outbox`. */
+export interface OutboxOptions {
+  readonly clock: Pick<Clock, 'monotonic'>;
+  readonly scheduler: Scheduler;
+  /** Identifies this thread; see `MAX_REQUESTERS`. */
+  readonly requester: number;
+  /**
+   * Limits the bytes queued for the engine: beyond it writes are rejected, so that a blocked engine
+   * cannot exhaust memory.
+   */
+  readonly queueBytes: number | undefined;
+}
 
 interface PendingWrite {
+  readonly vgId: VgId;
+  /** Whether it was answered `AFTER_QUORUM`. */
+  awaitsQuorum: boolean;
   readonly resolve: (result: WriteResult) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -24,9 +42,14 @@ interface PendingWrite {
 interface SentWrites {
   readonly waiting: readonly PendingWrite[];
   readonly bytes: number;
+  /** In monotonic ms. */
+  readonly sentAt: number;
 }
 
-const NOTHING_SENT: SentWrites = { waiting: [], bytes: 0 };
+/** The writes of one batch whose results follow its response, by their index in it. */
+interface LateWrites extends Turn {
+  readonly writes: Map<number, PendingWrite>;
+}
 
 function settleWrite(write: PendingWrite, outcome: WriteOutcome): void {
   if (typeof outcome === 'number') write.resolve({ version: outcome });
@@ -46,13 +69,24 @@ function queueFullError(bytes: number): TaosError {
  */
 const STAGING_BYTES = 4 * 1024;
 const SPARE_BYTES = 4 * 1024 * 1024;
+/** Writes of this many bytes are not held: a larger batch would save next to nothing. */
+const FULL_BATCH_BYTES = 128 * 1024;
+/** The longest that writes are held. */
+const MAX_HOLD_MS = 100;
 
 /** The unsent writes for one vnode. */
 class Staging {
   bytes = new Uint8Array(STAGING_BYTES);
   view = new DataView(this.bytes.buffer);
   end = 0;
+  payloadBytes = 0;
   waiting: PendingWrite[] = [];
+  #hasOnlyRows = true;
+
+  /** Whether these writes may wait for others. Changes of tables do not, since rows wait for them. */
+  get mayWait(): boolean {
+    return this.#hasOnlyRows && this.end < FULL_BATCH_BYTES;
+  }
 
   add(kind: WriteKind, payload: Uint8Array, waiting: PendingWrite): void {
     const at = this.end;
@@ -61,7 +95,9 @@ class Staging {
     this.view.setUint32(at, payload.length, true);
     this.view.setUint8(at + 8, RecordType[kind]);
     this.bytes.set(payload, at + RECORD_HEADER_BYTES);
+    this.payloadBytes += payload.length;
     this.waiting.push(waiting);
+    this.#hasOnlyRows &&= kind === 'submit';
   }
 
   #grow(used: number): void {
@@ -76,7 +112,9 @@ class Staging {
     const chunk = this.bytes.buffer.slice(0, this.end);
     const { waiting } = this;
     this.end = 0;
+    this.payloadBytes = 0;
     this.waiting = [];
+    this.#hasOnlyRows = true;
     return { chunk, waiting };
   }
 }
@@ -87,11 +125,14 @@ class Staging {
  *
  * A batch is sent within the event loop iteration (see `sendSoon`) or, if the engine is busy, when it
  * responds to the previous one. A busy engine thus gets few large messages; waking a thread costs
- * more than a small write. Chunks and runs of frames are sized exactly, because replicas cache
- * their buffers.
+ * more than a small write. The rows of a replicated vgroup may wait longer (see `WritePacer`).
+ * Chunks and runs of frames are sized exactly, because replicas cache their buffers.
  */
 export class Outbox {
   #port: EnginePort;
+  readonly #clock: OutboxOptions['clock'];
+  readonly #scheduler: Scheduler;
+  readonly #pacer = new WritePacer();
   readonly #stagings = new Map<VgId, Staging>();
   readonly #spare: Staging[] = [];
   #spareBytes = 0;
@@ -99,13 +140,11 @@ export class Outbox {
   readonly #frames = new IncomingFrames();
   #spent: ArrayBuffer[] = [];
   readonly #inFlight = new InFlightMap<SentWrites>();
-  /**
-   * Writes that were answered `LATER` (they wait for a quorum or for memory, and their result
-   * follows), by batch id and index in the batch.
-   */
-  readonly #late = new InFlightMap<Map<number, PendingWrite>>();
+  /** By batch id, the writes that wait for a quorum or for memory, and whose result follows. */
+  readonly #late = new InFlightMap<LateWrites>();
   #lastBatchId: number;
   #isSendScheduled = false;
+  #isReleaseScheduled = false;
   /** Whether the last batch had several writes, or others arrived before its response. */
   #hasConcurrentWrites = false;
   /** Payload bytes of unsent writes, and of sent ones whose batch has no response yet. */
@@ -114,13 +153,11 @@ export class Outbox {
   /** Set while the engine is down, whether it awaits a restart or has stopped for good. */
   #failure: Error | undefined;
 
-  /**
-   * `requester` identifies this thread (see `MAX_REQUESTERS`). `queueBytes` limits the bytes queued
-   * for the engine: beyond it writes are rejected, so that a blocked engine cannot exhaust memory.
-   */
-  constructor(port: EnginePort, requester = 0, queueBytes = Infinity) {
-    this.#queueBytes = queueBytes;
+  constructor(port: EnginePort, { clock, scheduler, requester, queueBytes }: OutboxOptions) {
     this.#port = port;
+    this.#clock = clock;
+    this.#scheduler = scheduler;
+    this.#queueBytes = queueBytes ?? Infinity;
     this.#lastBatchId = requester;
   }
 
@@ -138,7 +175,9 @@ export class Outbox {
     let staging = this.#stagings.get(vgId);
     if (staging === undefined) this.#stagings.set(vgId, (staging = this.#newStaging()));
     const target = staging;
-    return new Promise((resolve, reject) => target.add(kind, payload, { resolve, reject }));
+    return new Promise((resolve, reject) =>
+      target.add(kind, payload, { vgId, awaitsQuorum: false, resolve, reject }),
+    );
   }
 
   #newStaging(): Staging {
@@ -178,8 +217,9 @@ export class Outbox {
    * Schedules `sendIfIdle`. While writes are concurrent, it waits for the end of the event loop
    * iteration, so that they share a WAL write. A lone writer has nobody to wait for.
    */
-  sendSoon(scheduler: Scheduler): void {
+  sendSoon(): void {
     if (this.#isSendScheduled || this.#inFlight.size > 0) return;
+    const scheduler = this.#scheduler;
     this.#isSendScheduled = true;
     const isLone = !this.#hasConcurrentWrites && this.#stagings.size > 0;
     if (isLone && scheduler.next !== undefined) scheduler.next(this.#sendScheduled);
@@ -192,29 +232,50 @@ export class Outbox {
   };
 
   /**
-   * Sends the batch unless an earlier one is in flight. In that case it is sent when the engine
-   * responds.
+   * Sends the batch, without the writes that are held. If an earlier one is in flight, it is sent
+   * when the engine responds.
    */
   sendIfIdle(): void {
-    if (this.#inFlight.size === 0) this.send();
+    if (this.#inFlight.size > 0) return;
+    const ready: VgId[] = [];
+    for (const [vgId, staging] of this.#stagings) {
+      if (staging.mayWait && this.#pacer.holds(vgId)) this.#scheduleRelease();
+      else ready.push(vgId);
+    }
+    this.#sendBatch(ready);
   }
 
-  /** Sends the batch now. */
+  /** Bounds a hold, since the earlier writes may be stuck. All holds share one timer. */
+  #scheduleRelease(): void {
+    if (this.#isReleaseScheduled) return;
+    this.#isReleaseScheduled = true;
+    this.#scheduler.later(MAX_HOLD_MS, () => {
+      this.#isReleaseScheduled = false;
+      this.send();
+    });
+  }
+
+  /** Sends everything now. */
   send(): void {
-    if (this.#stagings.size === 0) return this.#sendFrames();
-    const vgIds = [...this.#stagings.keys()];
+    this.#sendBatch([...this.#stagings.keys()]);
+  }
+
+  /** Sends the frames, and the writes of these vgroups. */
+  #sendBatch(vgIds: readonly VgId[]): void {
+    if (vgIds.length === 0) return this.#sendFrames();
     const chunks: ArrayBuffer[] = [];
     const all: PendingWrite[] = [];
+    let bytes = 0;
     for (const vgId of vgIds) {
+      bytes += this.#stagings.get(vgId)!.payloadBytes;
       const { chunk, waiting } = this.#take(vgId);
       chunks.push(chunk);
       all.push(...waiting);
     }
     const batchId = (this.#lastBatchId += MAX_REQUESTERS);
-    const bytes = this.#stagedBytes;
-    this.#inFlight.set(batchId, { waiting: all, bytes });
+    this.#inFlight.set(batchId, { waiting: all, bytes, sentAt: this.#clock.monotonic() });
     this.#sentBytes += bytes;
-    this.#stagedBytes = 0;
+    this.#stagedBytes -= bytes;
     const frames = this.#frames.take();
     const work: Draft<ToEngine, 'work'> = { kind: 'work', batchId, vgIds, chunks };
     const transfer = bytes < MIN_TRANSFER_BYTES ? [] : [...chunks];
@@ -240,33 +301,48 @@ export class Outbox {
     for (const buffer of this.#spent) transfer.push(buffer);
   }
 
-  /** Settles the writes of one batch. The next batch is sent first, to keep the engine busy. */
-  settle(response: BatchResponse): void {
+  /** Settles the writes that one message from the engine answers, and sends the next batch. */
+  settle(responses: readonly BatchResponse[], late: readonly LateResponse[] = []): void {
+    for (const response of responses) this.#settleBatch(response);
+    if (late.length > 0) {
+      const now = this.#clock.monotonic();
+      for (const response of late) this.#settleLate(response, now);
+    }
+    // After late results alone, a send that is scheduled still collects this iteration's writes.
+    if (responses.length > 0 || !this.#isSendScheduled) this.sendIfIdle();
+  }
+
+  #settleBatch(response: BatchResponse): void {
     const batchId = response[0];
-    const { waiting, bytes } = this.#inFlight.take(batchId) ?? NOTHING_SENT;
+    const sent = this.#inFlight.take(batchId);
+    if (sent === undefined) return; // its writes failed when the engine exited
+    const { waiting, bytes, sentAt } = sent;
     this.#sentBytes -= bytes;
-    if (waiting.length > 0) this.#hasConcurrentWrites = waiting.length + this.#stagings.size > 1;
-    this.sendIfIdle();
+    this.#hasConcurrentWrites = waiting.length + this.#stagings.size > 1;
+    let late: LateWrites | undefined;
     for (let i = 0; i < waiting.length; i++) {
       const outcome = response[i + 1]!;
-      if (outcome === LATER) this.#keepLate(batchId, i, waiting[i]!);
-      else settleWrite(waiting[i]!, outcome);
+      const write = waiting[i]!;
+      if (outcome !== LATER && outcome !== AFTER_QUORUM) {
+        settleWrite(write, outcome);
+        continue;
+      }
+      late ??= { writes: new Map(), sentAt, respondedAt: this.#clock.monotonic() };
+      late.writes.set(i, write);
+      write.awaitsQuorum = outcome === AFTER_QUORUM;
+      if (write.awaitsQuorum) this.#pacer.onWaiting(write.vgId, late);
     }
+    if (late !== undefined) this.#late.set(batchId, late);
   }
 
-  #keepLate(batchId: number, index: number, waiting: PendingWrite): void {
-    let late = this.#late.get(batchId);
-    if (late === undefined) this.#late.set(batchId, (late = new Map<number, PendingWrite>()));
-    late.set(index, waiting);
-  }
-
-  /** Settles one write that was answered `LATER`. */
-  settleLate([batchId, index, outcome]: LateResponse): void {
+  #settleLate([batchId, index, outcome]: LateResponse, now: number): void {
     const late = this.#late.get(batchId);
-    const waiting = late?.get(index);
-    late?.delete(index);
-    if (late?.size === 0) this.#late.take(batchId);
-    if (waiting !== undefined) settleWrite(waiting, outcome);
+    const write = late?.writes.get(index);
+    if (late === undefined || write === undefined) return; // it failed when the engine exited
+    late.writes.delete(index);
+    if (late.writes.size === 0) this.#late.take(batchId);
+    if (write.awaitsQuorum) this.#pacer.onSettled(write.vgId, late, now);
+    settleWrite(write, outcome);
   }
 
   /**
@@ -297,9 +373,10 @@ export class Outbox {
 
   #failSent(error: Error): void {
     const sent = this.#inFlight.values().flatMap(({ waiting }) => waiting);
-    for (const late of this.#late.values()) sent.push(...late.values());
+    for (const { writes } of this.#late.values()) sent.push(...writes.values());
     this.#inFlight.clear();
     this.#late.clear();
+    this.#pacer.clear();
     this.#sentBytes = 0;
     for (const one of sent) one.reject(error);
   }

@@ -127,7 +127,7 @@ export type FromEngine =
       readonly kind: 'output';
       /** One for each batch that was processed. */
       readonly responses: readonly BatchResponse[];
-      /** Results of writes that were answered `LATER`. */
+      /** Results of writes that were answered `LATER` or `AFTER_QUORUM`. */
       readonly late?: readonly LateResponse[];
       readonly sent?: readonly SentRun[];
       readonly roles?: readonly RoleChange[];
@@ -157,13 +157,15 @@ export type FromEngine =
 
 /** Stands in for a write's version when the result follows in a `LateResponse`. */
 export const LATER = -1;
+/** The form of `LATER` for a write that is logged, and waits for other replicas. */
+export const AFTER_QUORUM = -2;
 
 /** The version of a write, its whole result if that has more, or why it failed. */
 export type WriteOutcome = number | WriteResult | WireError;
 
 /**
- * The outcomes of a batch's writes, in order of chunks and writes. An outcome is `LATER` if the
- * write waits for a quorum or for memory.
+ * The outcomes of a batch's writes, in order of chunks and writes. An outcome is `LATER` or
+ * `AFTER_QUORUM` if the write waits for memory, a sync or a quorum.
  */
 export type BatchResponse = readonly [batchId: number, ...outcomes: WriteOutcome[]];
 

@@ -2,9 +2,22 @@ import type { VgId } from '@tdnode/common';
 import { RecordType } from '@tdnode/contracts';
 import { recordBytes } from '@tdnode/wal';
 import type { VnodeWrite } from '../vnode-write.ts';
-import { LATER, toWire, type BatchResponse, type ToEngine, type WriteOutcome } from './protocol.ts';
+import {
+  AFTER_QUORUM,
+  LATER,
+  toWire,
+  type BatchResponse,
+  type ToEngine,
+  type WriteOutcome,
+} from './protocol.ts';
 
 type WorkMessage = Extract<ToEngine, { kind: 'work' }>;
+
+/** The writes that one message has for one vnode. */
+interface Chunk {
+  readonly vgId: VgId;
+  readonly writes: VnodeWrite[];
+}
 
 /**
  * The writes of consecutive `work` messages, indexed by vnode for execution and by batch for the
@@ -14,36 +27,41 @@ export class WriteBatch {
   readonly byVnode = new Map<VgId, VnodeWrite[]>();
   /** The runs of replication frames, which are delivered after the writes. */
   readonly frames: Uint8Array<ArrayBuffer>[] = [];
-  readonly #batches: { readonly batchId: number; readonly writes: VnodeWrite[] }[] = [];
+  readonly #batches: { readonly batchId: number; readonly chunks: readonly Chunk[] }[] = [];
 
   /** Adds one message's writes. */
-  add(message: WorkMessage): void {
-    if (message.frames !== undefined) this.frames.push(...message.frames);
-    const all: VnodeWrite[] = [];
-    message.chunks.forEach((chunk, i) => {
-      const vgId = message.vgIds[i]!;
-      let writes = this.byVnode.get(vgId);
-      if (writes === undefined) this.byVnode.set(vgId, (writes = []));
-      readChunk(chunk, (write) => {
-        write.batchId = message.batchId;
-        write.index = all.length;
-        writes.push(write);
-        all.push(write);
+  add({ batchId, vgIds, chunks: buffers, frames }: WorkMessage): void {
+    if (frames !== undefined) this.frames.push(...frames);
+    let index = 0;
+    const chunks = buffers.map((buffer, i) => {
+      const chunk: Chunk = { vgId: vgIds[i]!, writes: [] };
+      let merged = this.byVnode.get(chunk.vgId);
+      if (merged === undefined) this.byVnode.set(chunk.vgId, (merged = []));
+      readChunk(buffer, (write) => {
+        write.batchId = batchId;
+        write.index = index++;
+        merged.push(write);
+        chunk.writes.push(write);
       });
+      return chunk;
     });
-    this.#batches.push({ batchId: message.batchId, writes: all });
+    this.#batches.push({ batchId, chunks });
   }
 
   /**
-   * Builds the response to each batch, and marks its writes as `isPosted`. A write that still waits
-   * for a quorum or for memory gets `LATER`, and its result is sent separately.
+   * Builds the response to each batch, and marks its writes as `isPosted`. The result of a write
+   * that still waits is sent separately.
    */
-  responses(): BatchResponse[] {
-    return this.#batches.map(({ batchId, writes }) => {
+  responses(isReplicated: (vgId: VgId) => boolean): BatchResponse[] {
+    return this.#batches.map(({ batchId, chunks }) => {
       const response: [number, ...WriteOutcome[]] = [batchId];
-      for (const write of writes) {
-        write.isPosted = true;
-        response.push(write.isWaiting ? LATER : outcomeOf(write));
+      for (const { vgId, writes } of chunks) {
+        for (const write of writes) {
+          write.isPosted = true;
+          const isLogged = write.version > 0;
+          if (!write.isWaiting) response.push(outcomeOf(write));
+          else response.push(isLogged && isReplicated(vgId) ? AFTER_QUORUM : LATER);
+        }
       }
       return response;
     });
