@@ -11,8 +11,14 @@ export function majority(count: number): number {
  */
 export function quorumVersion(matched: readonly number[], count: number): number {
   if (count < 1 || count > matched.length) return 0;
-  if (matched.length === 1) return matched[0]!;
-  return matched.toSorted((a, b) => b - a)[count - 1]!;
+  // Each step of a leader calls this several times, and for so few replicas sorting costs more.
+  let highest = 0;
+  for (const version of matched) {
+    let holders = 0;
+    for (const other of matched) if (other >= version) holders++;
+    if (holders >= count) highest = Math.max(highest, version);
+  }
+  return highest;
 }
 
 /** The outcome of a vote so far. */
