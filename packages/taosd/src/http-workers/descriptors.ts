@@ -3,7 +3,9 @@
  * closes the descriptor with the socket object, so the other thread gets a duplicate that it alone
  * owns (docs/internals/decisions/0007-http-workers.md).
  */
+import { createRequire } from 'node:module';
 import type { Socket } from 'node:net';
+import type Koffi from 'koffi';
 
 /** The Linux `fcntl` command that duplicates a descriptor with close-on-exec set. */
 const F_DUPFD_CLOEXEC = 1030;
@@ -15,8 +17,8 @@ const F_DUPFD_CLOEXEC = 1030;
 export type DetachSocket = (socket: Socket) => number | undefined;
 
 /** Loads the FFI library and returns a function that duplicates descriptors with `fcntl`. */
-export async function socketDetacher(): Promise<DetachSocket> {
-  const { default: koffi } = await import('koffi');
+export function socketDetacher(): DetachSocket {
+  const koffi = createRequire(import.meta.url)('koffi') as typeof Koffi;
   const fcntl = koffi.load(null).func('int fcntl(int fd, int command, ...)') as (
     fd: number,
     command: number,

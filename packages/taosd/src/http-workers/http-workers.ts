@@ -78,9 +78,12 @@ const CLOSE_MS = 15_000;
 export async function startHttpWorkers(
   options: HttpWorkersOptions,
 ): Promise<HttpWorkers | undefined> {
-  if (options.httpThreads < 2) return undefined;
+  if (options.httpThreads < 2) {
+    shareWithEngines(options);
+    return undefined;
+  }
   try {
-    return new HttpWorkers(options, await socketDetacher());
+    return new HttpWorkers(options, socketDetacher());
   } catch (error) {
     options.monitor.logger.warn(
       'HTP',
@@ -88,6 +91,25 @@ export async function startHttpWorkers(
     );
     return undefined;
   }
+}
+
+/**
+ * Gives the engines their own connections to other dnodes, as a pool of workers would. The FFI
+ * library is loaded for the first connection, so a lone dnode does without it.
+ */
+function shareWithEngines({ dnode, monitor }: HttpWorkersOptions): void {
+  if (process.platform !== 'linux') return; // `socketDetacher` uses a command of Linux
+  let detach: DetachSocket | undefined;
+  const load = (): DetachSocket => {
+    try {
+      return socketDetacher();
+    } catch (error) {
+      // Each connection is then closed, and its dialler uses the main one instead.
+      monitor.logger.warn('SYN', `engines cannot accept connections: ${errorMessageOf(error)}`);
+      return () => undefined;
+    }
+  };
+  dnode.workers.shareConnections(0, (socket) => (detach ??= load())(socket));
 }
 
 /**

@@ -43,6 +43,7 @@ test.each([
     await load.start();
     for (const thread of ['engine-0', 'worker-0'])
       await waitForLog(first, `connection to ${thread} of dnode 3 is up`);
+    await waitForLog(second, /connection to engine-\d+ of dnode [13] is up/u);
     await load.more();
     await third.stop(scene.signal);
     await load.more();
