@@ -35,27 +35,30 @@ export interface DiskJournalOptions {
   readonly onLost: (error: Error) => void;
 }
 
+/** The pause after a thread that could not start. */
+const RESTART_MS = 10_000;
+
 /** The journal of one data folder, whose thread starts when a vnode first wants it. */
 export class DiskJournal {
   readonly shared: SharedJournal;
   readonly #memory: JournalMemory;
-  readonly #logger: Logger;
-  /** Resolves when the thread has ended, or will never start. */
-  readonly #ended: Promise<void>;
+  readonly #disk: SharedDisk;
+  readonly #options: DiskJournalOptions;
+  /** Resolves when the last thread has ended. */
+  #ended: Promise<unknown> = Promise.resolve();
 
   constructor(disk: DiskHealth, options: DiskJournalOptions) {
     const fileBytes = journalFileBytes(disk.totalBytes);
     this.shared = allocateJournal(disk.shared.folder, options.walThreads, fileBytes);
     this.#memory = new JournalMemory(this.shared);
-    this.#logger = options.logger;
-    this.#ended = this.#run(disk.shared, options).catch(options.onLost);
+    this.#disk = disk.shared;
+    this.#options = options;
+    void this.#startWhenWanted();
   }
 
   /** Must be called after all WALs are closed. The files stay if one of those still needs them. */
   async close(): Promise<void> {
-    const wasDormant = this.#memory.state === 'dormant';
     this.#memory.stop();
-    if (wasDormant) return;
     await this.#ended;
     if (this.#memory.isNeeded) return;
     try {
@@ -63,22 +66,50 @@ export class DiskJournal {
     } catch (error) {
       if (!isSystemError(error)) throw error;
       // Replaying it once more does no harm.
-      const what = `the journal of dataDir ${this.shared.dataDir} is left to the next start`;
-      this.#logger.warn('WAL', `${what}: ${errorMessageOf(error)}`);
+      this.#warn('is left to the next start', error);
     }
   }
 
-  async #run(disk: SharedDisk, { walThreads, logger, onLost }: DiskJournalOptions): Promise<void> {
+  async #startWhenWanted(): Promise<void> {
     await this.#memory.untilAwake();
     if (this.#memory.state === 'stopping') return;
-    const workerData: JournalThreadData = { journal: this.shared, disk, thread: walThreads };
+    try {
+      this.#startThread();
+    } catch (error) {
+      this.#onThreadError(error as Error);
+    }
+  }
+
+  #startThread(): void {
+    const { walThreads, logger } = this.#options;
+    const workerData: JournalThreadData = {
+      journal: this.shared,
+      disk: this.#disk,
+      thread: walThreads,
+    };
     const worker = new Worker(threadEntry(new URL('./journal-thread.js', import.meta.url)), {
       workerData,
       execArgv: [],
       resourceLimits: { maxYoungGenerationSizeMb: 1 },
     });
     worker.on('message', (entry: LogEntry) => relayLogEntry(logger, entry));
-    worker.on('error', onLost);
-    await new Promise((resolve) => worker.once('exit', resolve));
+    worker.on('error', (error: Error) => this.#onThreadError(error));
+    this.#ended = new Promise((resolve) => worker.once('exit', resolve));
+  }
+
+  #onThreadError(error: Error): void {
+    if (this.#memory.state === 'running') return this.#options.onLost(error);
+    // No write waits for it. It may have lacked a file descriptor, so a later write wakes it again.
+    this.#warn('is not running, so each WAL is synced by itself', error);
+    const restart = (): void => {
+      this.#memory.changeState('wanted', 'dormant');
+      void this.#startWhenWanted();
+    };
+    setTimeout(restart, RESTART_MS).unref();
+  }
+
+  #warn(what: string, error: unknown): void {
+    const journal = `the journal of dataDir ${this.shared.dataDir}`;
+    this.#options.logger.warn('WAL', `${journal} ${what}: ${errorMessageOf(error)}`);
   }
 }
