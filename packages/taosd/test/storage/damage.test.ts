@@ -212,6 +212,8 @@ test('a repair recovers the records before a damaged one in the middle of the WA
     await taosd.sql(`insert into bad.t values (${1600000000000 + i}, ${i})`);
   const folder = await badFolder(taosd);
   await taosd.stop('SIGKILL');
+  // This replays the journal, whose copy of the record would mend the damage.
+  expect((await run(taosd, '--check')).code).toBe(0);
   const name = readdirSync(path.join(folder, 'wal')).find((file) => file.endsWith('.log'))!;
   const log = path.join(folder, 'wal', name);
   const at = recordsOf(readFileSync(log)).at(-3)!;
