@@ -65,6 +65,7 @@ export class ListProcess implements SimProcess {
         config: { voters: [id], learners: [], arbitrator: false },
         segmentBytes: SEGMENT_BYTES,
         inFlightBytesMax: 4096,
+        requestsNotices: true,
       },
     );
     try {

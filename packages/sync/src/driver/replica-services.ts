@@ -80,6 +80,11 @@ export interface ReplicaOptions extends CoreOptions {
    *   but a simultaneous power failure on `quorum` hosts may.
    */
   readonly durability: 'written' | 'synced';
+  /**
+   * Whether the owner calls `Replica.requestNotice` for the reads that wait on a follower. If so,
+   * a group that syncs every entry defers them; see `CoreOptions.defersNotices`.
+   */
+  readonly requestsNotices?: boolean;
   /** The size of a WAL segment. Defaults to that of `Log`. */
   readonly segmentBytes?: number;
 }

@@ -208,7 +208,7 @@ test.each([
   ['the next tick', (leader: Host) => leader.replica.tick()],
   ['a request', (_: Host, { replica }: Host) => replica.requestNotice(replica.lastVersion + 1)],
 ])('where every write is synced, a follower learns of a commit with %s', (_, cause) => {
-  const [leader, follower] = pair();
+  const [leader, follower] = pair({ requestsNotices: true });
   leader.write(7);
   exchange([leader, follower]);
   expect(leader.replica.commit).toBe(leader.replica.lastVersion);
@@ -219,7 +219,7 @@ test.each([
 });
 
 test('a request that precedes the commit is remembered, and extends no lease', () => {
-  const [leader, follower] = pair();
+  const [leader, follower] = pair({ requestsNotices: true });
   const { leaseMs } = leader.replica;
   leader.write(7);
   follower.replica.receive(leader.sent.pop()!.frame);
@@ -230,7 +230,7 @@ test('a request that precedes the commit is remembered, and extends no lease', (
   expect(leader.replica.leaseMs).toBe(leaseMs);
 });
 
-test.each([{ durability: 'written' }, { quorum: 'majority' }] as const)(
+test.each([{ durability: 'written', requestsNotices: true }, { requestsNotices: false }] as const)(
   'with %o, a follower learns of a commit at once',
   (options) => {
     const [leader, follower] = pair(options);

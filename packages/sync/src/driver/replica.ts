@@ -275,9 +275,8 @@ export class Replica {
     if (this.#defersNotices) this.requestFinal(Math.min(version, this.#log.lastVersion));
   }
 
-  /** See `CoreOptions.defersNotices`. Metadata is written rarely, and wanted on all replicas soon. */
   get #defersNotices(): boolean {
-    return this.#options.durability === 'synced' && this.#options.quorum !== 'majority';
+    return this.#options.requestsNotices === true && this.#options.durability === 'synced';
   }
 
   /** The highest version applied to the state machine. */

@@ -324,12 +324,14 @@ test('an engine keeps its vnodes closed until it learns its dnode id', async () 
 });
 
 test('where every write is synced, a read on a follower needs no tick to see a commit', async () => {
-  const cluster = await group([1, 2, 3], { quorum: 2, walLevel: 2, fsync: 0 });
+  const cluster = await group([1, 2, 3], { quorum: 1, walLevel: 2, fsync: 0 });
   const leader = await withTable(cluster);
   await cluster.advance(500);
   const startedAt = cluster.clock.monotonic();
   const { version } = await write(cluster, leader, 5);
   const follower = cluster.node((leader.id % 3) + 1);
+  const { replication } = await cluster.wait(follower.client.vnodes.stats({ vgId: two }));
+  expect(replication).toMatchObject({ lastVersion: version, commit: version - 1 });
   expect(await cluster.values(follower, two, version)).toEqual([5]);
   expect(cluster.clock.monotonic()).toBe(startedAt);
 });

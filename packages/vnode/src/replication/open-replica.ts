@@ -119,6 +119,7 @@ export function openReplica(
       config: { voters: [replication.dnodeId], learners: [], arbitrator: false },
       ...guaranteesOf(options),
       applyOn: 'persisted',
+      requestsNotices: true,
       electionTicks: electionTicksOf(REPLICA_TICK_MS, replication.electionTimeoutMs),
       heartbeatTicks: HEARTBEAT_TICKS,
       hasArbitrator: replication.hasArbitrator,
