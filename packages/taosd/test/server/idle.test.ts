@@ -32,7 +32,7 @@ test('a server loads libraries and starts threads at their first use, and sleeps
 
   await restart();
   expect(loaded()).toEqual([]);
-  await taosd.sql('create database d');
+  await taosd.sql('create database d wal 1');
   await taosd.sql('create table d.t (ts timestamp, v int)');
   await taosd.sql('insert into d.t values (now, 1)');
   expect(loaded()).toEqual(['engine-thread']);
@@ -43,6 +43,11 @@ test('a server loads libraries and starts threads at their first use, and sleeps
   await until(() => expect(lines().slice(-2).join()).toMatch(/^timers [0-5],timers [0-5]$/));
   await taosd.sql("select regexp_matches('a', 'a')");
   expect(loaded()).toEqual(['engine-thread', 're2js']);
+  await taosd.sql('alter database d wal 2');
+  await until(async () => {
+    await taosd.sql('insert into d.t values (now, 2)');
+    expect(loaded()).toEqual(['engine-thread', 're2js', 'journal-thread']);
+  });
 });
 
 test("the main thread's bundle stays small: each byte takes about three of memory", () => {
