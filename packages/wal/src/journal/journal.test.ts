@@ -125,7 +125,7 @@ test('a batch that arrives during a write waits for the next one', () => {
 test('a batch after one that bypasses the journal is synced only when that is', () => {
   const host = new Host();
   const log = host.open(0);
-  append(log, 1, 300_000);
+  append(log, 1, 70_000);
   expect(log.isSyncing).toBe(false);
   log.syncLater();
   append(log, 2);

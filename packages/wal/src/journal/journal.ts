@@ -42,8 +42,8 @@ export interface JournalMember {
   continueRelease(): boolean;
 }
 
-/** A larger batch is not worth writing twice. */
-const MAX_BATCH_BYTES = 256 * 1024;
+/** To write a larger batch twice costs more than a sync of its own. */
+const MAX_BATCH_BYTES = 64 * 1024;
 
 /** The least time between two attempts to complete WALs that nobody opens. */
 const REPLAY_RETRY_MS = 10_000;
