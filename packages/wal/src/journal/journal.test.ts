@@ -111,6 +111,15 @@ test('one sync stores the batches of all WALs of both threads', () => {
   expect(left.exists(`${DATA}/journal`)).toBe(false);
 });
 
+test('not even the first batch blocks its thread for a sync', () => {
+  const host = new Host();
+  const log = host.open(0);
+  const operations: string[] = [];
+  host.fs.onOperation = (operation) => void operations.push(operation);
+  append(log, 1);
+  expect([operations, log.isSyncing]).toEqual([['write'], true]);
+});
+
 test('a batch that arrives during a write waits for the next one', () => {
   const host = new Host();
   const log = host.open(0);

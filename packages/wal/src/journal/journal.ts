@@ -6,7 +6,7 @@ import {
   type Logger,
 } from '@tdnode/common';
 import { EntryHeader } from './format.ts';
-import { ensureKey, folderOfKey, removeKey } from './keys.ts';
+import { folderOfKey, removeKey } from './keys.ts';
 import type { JournalMemory } from './memory.ts';
 import { readJournal, replayEntries } from './replay.ts';
 import type { Ring } from './ring.ts';
@@ -101,9 +101,8 @@ export class Journal {
     return state === 'running';
   }
 
-  /** Admits a WAL before its first entry, and returns the header for those. Throws I/O errors. */
-  join(member: JournalMember): EntryHeader {
-    const key = ensureKey(this.#host.fs, member.folder);
+  /** Admits a WAL before its first entry, and returns the header for those. */
+  join(member: JournalMember, key: string): EntryHeader {
     this.#members.add(member);
     this.#ring.set('wasUsed', 1);
     this.#noteNeed();

@@ -2,7 +2,7 @@ import { errorMessageOf, isSystemError, type FileSystem, type Logger } from '@td
 import type { SyncQueue } from '../sync-queue.ts';
 import type { EntryHeader } from './format.ts';
 import type { Journal, JournalMember } from './journal.ts';
-import { removeKey } from './keys.ts';
+import { ensureKey, removeKey } from './keys.ts';
 import { distance } from './ring.ts';
 
 /** The WAL whose batches go to the journal. */
@@ -45,6 +45,8 @@ export class JournaledBatches implements JournalMember {
   readonly #log: JournaledLog;
   /** Set while the WAL is a member. */
   #header: EntryHeader | undefined;
+  /** The path of its key, once that is durable. */
+  #key: string | undefined;
   /** Set if its key could not be created. */
   #isExcluded = false;
   /** The batches above `#durableVersion`, in order. */
@@ -84,13 +86,26 @@ export class JournaledBatches implements JournalMember {
     return this.#queued.at(-1)?.isStored === false;
   }
 
+  /** Finds or creates the WAL's key. That blocks for a sync, so it is not left to the first batch. */
+  prepareKey(): void {
+    if (this.#key !== undefined || this.#isExcluded) return;
+    try {
+      this.#key = ensureKey(this.#log.fs, this.folder);
+    } catch (error) {
+      if (!isSystemError(error)) throw error;
+      // A key that was created but not synced must not be found and trusted by a second attempt.
+      this.#isExcluded = true;
+      const what = `${this.folder} is synced without the journal until it is reopened`;
+      this.#log.logger.warn('WAL', `${what}: ${errorMessageOf(error)}`);
+    }
+  }
+
   /** Copies a batch to the journal, if that takes it. Otherwise the WAL must sync itself. */
   offer({ after, last, segment, position, parts, bytes }: WrittenBatch): void {
-    if (!this.#journal.takes(bytes)) return;
+    if (this.#key === undefined || !this.#journal.takes(bytes)) return;
     // Earlier records still need a sync of the WAL's own, which will cover this batch too.
     if (this.#requestedVersion() < after) return;
-    const header = this.#header ?? this.#join();
-    if (header === undefined) return;
+    const header = (this.#header ??= this.#journal.join(this, this.#key));
     header.fill(segment, position, bytes);
     const end = this.#journal.add(this, header, parts, bytes);
     if (end === undefined) return;
@@ -105,6 +120,7 @@ export class JournaledBatches implements JournalMember {
   revoke(): void {
     removeKey(this.#log.fs, this.folder);
     this.leave();
+    this.#key = undefined;
     this.#queued = [];
     this.#durableVersion = 0;
     this.#addedVersion = 0;
@@ -148,19 +164,5 @@ export class JournaledBatches implements JournalMember {
     for (const { after, last } of this.#queued)
       if (after <= version) version = Math.max(version, last);
     return version;
-  }
-
-  #join(): EntryHeader | undefined {
-    if (this.#isExcluded) return undefined;
-    try {
-      this.#header = this.#journal.join(this);
-    } catch (error) {
-      if (!isSystemError(error)) throw error;
-      // A key that was created but not synced must not be found and trusted by a second attempt.
-      this.#isExcluded = true;
-      const what = `${this.folder} is synced without the journal until it is reopened`;
-      this.#log.logger.warn('WAL', `${what}: ${errorMessageOf(error)}`);
-    }
-    return this.#header;
   }
 }
