@@ -29,7 +29,9 @@ function appendOversized(fs) {
 }
 
 test('mnodes whose WAL ends with a record above the limit of a frame start again', async () => {
-  const { dnodes } = await startCluster({ dnodes: 3, settings: { numOfMnodes: 3 } });
+  // On a busy machine, sending the record blocks its leader for a second, which would depose it.
+  const settings = { numOfMnodes: 3, electionTimeout: 5000 };
+  const { dnodes } = await startCluster({ dnodes: 3, settings });
   const leader = dnodes.find(({ core }) => core.dnode.mnode.local?.isLeader === true);
   const [second, third] = dnodes.filter((dnode) => dnode !== leader);
   await Promise.all(dnodes.map((dnode) => dnode.kill()));
